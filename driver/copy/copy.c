@@ -113,8 +113,7 @@ static struct dc_fill_spec make_fill_spec(const struct copy *c)
                                  .verify = s->verify,
                                  .preallocate = s->preallocate,
                                  .keep_tail = s->tail == COPY_TAIL_KEEP,
-                                 .device_nodes = s->device_nodes,
-                                 .outside_links = s->outside_links};
+                                 .device_nodes = s->device_nodes};
 }
 
 static int hold_source(struct copy *c, struct dc_err *err)

@@ -97,7 +97,6 @@ static const struct {
     {"verify", FILES, FOR_IMAGES " and archives"},
     {"engine", FILES | ARCHIVE, FOR_IMAGES},
     {"device-nodes", FILES | DEVICE | REGULAR, FOR_ARCHIVES},
-    {"outside-links", FILES | DEVICE | REGULAR, FOR_ARCHIVES},
     {"include", IMAGE, FOR_FILES " or archive"},
     {"exclude", IMAGE, FOR_FILES " or archive"},
     {"layout", NOT_FILES, FOR_FILES},

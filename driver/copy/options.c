@@ -450,8 +450,6 @@ static struct dc_opt *add_archive_opts(struct dc_opt *o, struct copy_settings *s
                            .value = &s->device_nodes,
                            .help = "Create the device nodes of an archive. Default: extract "
                                    "everything else, and fail with a list of them."};
-    *o++ = (struct dc_opt){
-        .name = "outside-links", .kind = DC_OPT_FLAG, .value = &s->outside_links};
     return o;
 }
 

@@ -66,7 +66,7 @@ struct copy_settings {
     const char *lock_for; /* decant push --lock-for, or NULL. */
     unsigned lock_mode;   /* 1 for --lock-mode compliance. */
     bool verify, preallocate, insecure, plain_http;
-    bool device_nodes, outside_links;
+    bool device_nodes;
     bool single_request;
     uint64_t stall_timeout_s; /* 0 if not given. */
     unsigned compression;     /* enum copy_compression */

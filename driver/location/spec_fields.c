@@ -63,7 +63,6 @@
     X(preallocate, OWN)      \
     X(keep_tail, OWN)        \
     X(device_nodes, OWN)     \
-    X(outside_links, OWN)    \
     X(fast_unpack, OWN)      \
     X(retry_max_ms, OWN)     \
     X(group, OWN)            \

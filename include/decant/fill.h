@@ -172,9 +172,6 @@ struct dc_fill_spec {
     /* When unpacking an archive into a directory, also create device nodes. */
     bool device_nodes;
 
-    /* Ignored, and kept for compatibility. Symbolic links are always unpacked unchanged. */
-    bool outside_links;
-
     /*
      * Use up to 136 MiB of extra memory for parallel xz and bzip2 decompression, and for
      * servers with high latency. Ignored if `memory_bytes` is set.

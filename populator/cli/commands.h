@@ -99,7 +99,6 @@ struct cli_restore {
     const char *storage_class; /* NULL to keep the snapshot's StorageClass. */
     bool stop_target;          /* Stop the target workload if it is running. */
     enum cli_undo undo;
-    uint64_t undo_timeout_s; /* 0 for the default. */
     /*
      * Optional fields for the spec, including the source. `snapshot` then only provides the
      * name.

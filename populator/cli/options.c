@@ -126,9 +126,8 @@ OPTION(
 OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
        .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
                "operation continues in the cluster. Default: no limit.");
-
-/* Accepted, but not shown: the command waits anyway. */
-OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w');
+OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w',
+       .help = "Has no effect: this command waits unless you specify --no-wait.");
 OPTION(no_wait, no_wait, FLAG, "no-wait", NULL,
        .help = "Exit as soon as the operation has started.");
 OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server", .implied = "client",
@@ -178,8 +177,6 @@ OPTION(stop_to_move, stop, FLAG, "stop", NULL,
 OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
        .help = "Whether to keep the replaced volumes for a day, for `decant undo`. "
                "Default: if-possible.");
-OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min = 1,
-       .max = 86400);
 OPTION(claims, claims, LIST, "pvc", "PVC", .help = "Select only this PVC. Default: all PVCs.");
 OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "StorageClass of the new volumes. Default: unchanged.");
@@ -423,8 +420,8 @@ static const struct command {
      WORD(object, "SNAPSHOT",
           .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
                   "selects the backup."),
-     .options = {&to_workload, &claims, &stop, &restored_class, &undo, &undo_timeout, &again,
-                 &allow_mixed, &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
+     .options = {&to_workload, &claims, &stop, &restored_class, &undo, &again, &allow_mixed,
+                 &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
      cli_move,
      WORD(object, "TYPE/NAME",
@@ -513,18 +510,11 @@ enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
         return COPY_EXIT_USAGE;
     }
     if (s->size > 0 && s->size < 4 * DC_KIB) {
-        /*
-         * Only warn for decant upload, which ignores --size for an existing PVC, so scripts may
-         * pass any value.
-         */
-        const bool only_warns = c->run == cli_upload;
-
         fprintf(stderr,
-                "%s: %s--size is less than 4 KiB. Use a unit such as Mi or Gi; m means "
+                "%s: --size is less than 4 KiB. Use a unit such as Mi or Gi; m means "
                 "thousandths of a byte\n",
-                c->name, only_warns ? "warning: " : "");
-        if (!only_warns)
-            return COPY_EXIT_USAGE;
+                c->name);
+        return COPY_EXIT_USAGE;
     }
     if ((c->run == cli_snapshot || c->run == cli_schedule || c->run == cli_backup_now) &&
         cli_get_namespace_argument(s->object)) {

@@ -31,8 +31,7 @@ struct cli_settings {
     struct dc_opt_list claims;  /* --pvc. */
     const char *node;
     unsigned new_access_mode; /* For decant move. 0 keeps the access modes. */
-    uint64_t undo_timeout_s;
-    unsigned undo; /* An enum cli_undo, for decant restore. */
+    unsigned undo;            /* An enum cli_undo, for decant restore. */
     uint64_t stop_timeout_s;
     unsigned rolling; /* An enum cli_rolling. */
     bool release;     /* Option of decant hold. */

@@ -51,8 +51,7 @@ static void offer_options(const struct dc_program *p, const char *typed, FILE *o
         char name[64];
 
         (void)snprintf(name, sizeof name, "--%s", o->name);
-        if (o->help)
-            offer_choices(name, typed, out);
+        offer_choices(name, typed, out);
     }
     offer_choices("--help", typed, out);
 }

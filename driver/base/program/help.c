@@ -118,7 +118,7 @@ static void help_options(const struct dc_tool *tool, const struct dc_program *p,
     bool has_common = false;
 
     for (const struct dc_opt *o = p->opts; tool && o->name; o++) {
-        if (!o->help || !is_common(tool, p, o))
+        if (!is_common(tool, p, o))
             continue;
         help_option(o, out);
         has_common = true;
@@ -126,7 +126,7 @@ static void help_options(const struct dc_tool *tool, const struct dc_program *p,
     if (has_common)
         fputs("\nMore options:\n", out);
     for (const struct dc_opt *o = p->opts; o->name; o++)
-        if (o->help && !(tool && is_common(tool, p, o)))
+        if (!(tool && is_common(tool, p, o)))
             help_option(o, out);
 }
 
@@ -241,8 +241,7 @@ static void man_program(const struct dc_program *p, FILE *out)
         char name[64];
 
         (void)snprintf(name, sizeof name, "--%s", o->name);
-        if (o->help)
-            man_item(name, o->implied ? NULL : o->arg, o->letter, o->help, out);
+        man_item(name, o->implied ? NULL : o->arg, o->letter, o->help, out);
     }
 }
 

@@ -2,6 +2,7 @@
 /* base/program/opts.c - table-driven command-line parsing. */
 #include "base/program/opts.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,6 +231,8 @@ static int parse_args(struct parser *w, struct dc_err *err)
 {
     const struct dc_program *p = w->p;
 
+    for (const struct dc_opt *o = p->opts; o->name; o++)
+        assert(o->help && o - p->opts < 64); /* `seen` has one bit for each. */
     for (w->i = 1; w->i < w->argc; w->i++) {
         if (parse_argument(w, err) != 0)
             return -1;

@@ -36,11 +36,7 @@ struct dc_opt {
     const char *arg; /* Placeholder in --help, such as "DIR". NULL for flags. */
     bool required;
     uint64_t min, max; /* Range of a numeric option. A max of 0 means no limit. */
-    /*
-     * One paragraph, including the unit and the default. NULL for an option without effect,
-     * which is accepted but not listed.
-     */
-    const char *help;
+    const char *help;  /* Required. One paragraph, including the unit and the default. */
     /* The value of a bare --name. Other values are given as --name=VALUE. May be NULL. */
     const char *implied;
     const char *alias; /* A second name that is accepted. May be NULL. */

@@ -364,7 +364,7 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
                                              .url = "the volume",
                                              .fd = dc_tree_stream_fd(pack),
                                              .compression = "none"};
-    r->spec.device_nodes = r->spec.outside_links = true;
+    r->spec.device_nodes = true;
     int rc = fill_tree(r, false, err);
     if (dc_tree_stream_end(pack, &own) == 0)
         return rc;

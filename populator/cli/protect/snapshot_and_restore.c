@@ -71,12 +71,7 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 {
     static const char *const policies[] = {
         [CLI_UNDO_REQUIRED] = "Required", [CLI_UNDO_NEVER] = "Never"};
-    json_t *timeout =
-        r->undo_timeout_s > 0 ? json_integer((json_int_t)r->undo_timeout_s) : NULL;
-    json_t *undo =
-        policies[r->undo] || timeout
-            ? json_pack("{ss* so*}", "policy", policies[r->undo], "timeoutSeconds", timeout)
-            : NULL;
+    json_t *undo = policies[r->undo] ? json_pack("{ss}", "policy", policies[r->undo]) : NULL;
     char text[NAME_SIZE];
 
     dc_autojson json_t *spec = json_pack(
@@ -220,13 +215,12 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     if (cli_session_open(&p.session, settings, &err) == 0 &&
         !cli_operation_join(&p, &failed, &err))
         spec = find_source(&p, source, is_backup, &err);
-    const struct cli_restore r = {settings->name,
-                                  source,
-                                  settings->storage_class,
-                                  settings->stop,
-                                  settings->undo,
-                                  settings->undo_timeout_s,
-                                  spec};
+    const struct cli_restore r = {.name = settings->name,
+                                  .snapshot = source,
+                                  .storage_class = settings->storage_class,
+                                  .stop_target = settings->stop,
+                                  .undo = settings->undo,
+                                  .spec = spec};
 
     if (spec && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0)
         (void)cli_operation_create(

@@ -49,8 +49,7 @@ static void workloads_are_parsed_in_kubectl_spellings(void **state)
 static void manifests_get_timestamped_names_and_the_options(void **state)
 {
     const struct cli_restore plain = {.snapshot = "monday"};
-    const struct cli_restore full = {"back",         "monday", "fast", true,
-                                     CLI_UNDO_NEVER, 3600,     NULL};
+    const struct cli_restore full = {"back", "monday", "fast", true, CLI_UNDO_NEVER, NULL};
     dc_autojson json_t *source = json_pack("{ss ss}", "kind", "StatefulSet", "name", "db");
     dc_autojson json_t *snapshot = cli_snapshot_make("n", NULL, source, NOW_MS);
     dc_autojson json_t *restore = cli_restore_make("n", &full, source, NOW_MS);
@@ -70,7 +69,6 @@ static void manifests_get_timestamped_names_and_the_options(void **state)
     assert_null(dc_json_at(other, "spec.storageClassName"));
     assert_null(dc_json_at(other, "spec.undo"));
     assert_string_equal(dc_json_text_or_empty(restore, "spec.undo.policy"), "Never");
-    assert_int_equal(dc_json_int(restore, "spec.undo.timeoutSeconds"), 3600);
 }
 
 static void a_restore_targets_the_workload_or_its_pvcs(void **state)

@@ -160,9 +160,7 @@ static void help_and_manual_come_from_the_option_table(void **state)
 
             (void)snprintf(line, sizeof line, "\n  --%s%s%s%s", o->name, o->arg ? " " : "",
                            o->arg ? o->arg : "", o->letter ? "  (-" : "\n");
-            assert_int_equal(strstr(help, line) != NULL, o->help != NULL);
-            if (!o->help) /* It has no effect, and is not listed. */
-                continue;
+            assert_non_null(strstr(help, line));
             (void)snprintf(item, sizeof item, "\\fB\\-\\-%.*s", (int)strcspn(o->name, "-"),
                            o->name);
             assert_non_null(strstr(manual, item));
