@@ -10,219 +10,243 @@
 #include "net/connection_tuner.h"
 #include "sandbox/sandbox.h"
 
+#define OPTION(...) DC_OPTION(struct copy_settings, __VA_ARGS__)
+
 /* --- Options of several commands --- */
 
-static struct dc_opt *add_opt_ca_file(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "ca-file",
-        .kind = DC_OPT_STRING,
-        .value = &s->ca_file,
-        .arg = "FILE",
-        .help = "PEM file with the certificate authorities to trust, instead of the system's."};
-    return o;
-}
+static const struct dc_opt ca_file_option[] = {
+    OPTION(ca_file, STRING, "ca-file", "FILE",
+           "PEM file with the certificate authorities to trust, instead of the system's."),
+    {0},
+};
 
-static struct dc_opt *add_opt_progress(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "progress",
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->progress,
-                           .arg = "auto|bar|json|none",
-                           .help =
-                               "Progress on standard error: a bar, one JSON object per second, "
-                               "or nothing. auto shows a bar on a terminal. Default: auto."};
-    return o;
-}
+static const struct dc_opt progress_option[] = {
+    OPTION(progress, CHOICE, "progress", "auto|bar|json|none",
+           "Progress on standard error: a bar, one JSON object per second, or nothing. auto "
+           "shows a bar on a terminal. Default: auto."),
+    {0},
+};
 
-static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "output",
-                           .letter = 'o',
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->output,
-                           .arg = "text|json|yaml",
-                           .help = "Format of the result on standard output. Default: text."};
-    return o;
-}
-
-static struct dc_opt *add_opt_sandboxing(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "confinement",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->sandboxing,
-        .arg = DC_SANDBOXING_WORDS,
-        .help = "Parse images and server responses in a sandboxed process that can reach only "
-                "the source and the target. auto uses what the kernel allows, and reports what "
-                "is missing; required fails instead. Default: auto."};
-    return o;
-}
+static const struct dc_opt common_options[] = {
+    OPTION(sandboxing, CHOICE, "confinement", DC_SANDBOXING_WORDS,
+           "Parse images and server responses in a sandboxed process that can reach only the "
+           "source and the target. auto uses what the kernel allows, and reports what is "
+           "missing; required fails instead. Default: auto."),
+    OPTION(output, CHOICE, "output", "text|json|yaml",
+           "Format of the result on standard output. Default: text.", .letter = 'o'),
+    {0},
+};
 
 /* --- decant push --- */
 
-static struct dc_opt *add_chain_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "changes-since",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->changes_since,
-                           .arg = "FOLDER",
-                           .help = "Store only the blocks that differ from an earlier push. "
-                                   "URL must end in .decant-chain. FOLDER is the directory or "
-                                   "prefix of the earlier push, next to that of URL."};
-    *o++ = (struct dc_opt){
-        .name = "source-id",
-        .kind = DC_OPT_STRING,
-        .value = &s->source_id,
-        .arg = "NAME",
-        .help = "Identifies the disk that is backed up. Pruning counts the backups of each "
-                "source separately. Default: this host's name and the path of DISK."};
-    return o;
-}
+static const struct dc_opt push_options[] = {
+    OPTION(file_format, CHOICE, "format", "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst",
+           "Format in which the disk is stored. raw stores the bytes of DISK unchanged, "
+           "qcow2 omits zeros, and gzip and zstd compress it. tar is for a directory. auto "
+           "selects by the file extension: .qcow2, .gz, .zst, .tar, .tar.gz or .tar.zst, "
+           "zstd for .decant-chain, else raw. Container images have a qcow2 or raw disk; "
+           "auto is qcow2. Default: auto."),
+    OPTION(raw_disk, FLAG, "raw-disk", NULL,
+           "DISK is a raw disk, even if it begins like an image, an archive or text. A "
+           ".decant-chain records this, and qcow2 preserves it. Other formats refuse such a "
+           "disk, because it would be misread on import."),
+    OPTION(accepted_losses, LIST, "accept-loss", "NAMES",
+           "Push a directory that would otherwise be refused. EmptyDirectory: it contains no "
+           "files. MountedData: file systems are mounted below it, and their files are "
+           "omitted."),
+    OPTION(key, STRING, "key", "FILE",
+           "Compress, and encrypt with the first identity in FILE, as age-keygen writes it. "
+           "An interrupted push then starts over."),
+    OPTION(changes_since, STRING, "changes-since", "FOLDER",
+           "Store only the blocks that differ from an earlier push. URL must end in "
+           ".decant-chain. FOLDER is the directory or prefix of the earlier push, next to "
+           "that of URL."),
+    OPTION(source_id, STRING, "source-id", "NAME",
+           "Identifies the disk that is backed up. Pruning counts the backups of each source "
+           "separately. Default: this host's name and the path of DISK."),
+    OPTION(lock_for, STRING, "lock-for", "DURATION",
+           "Lock the objects with S3 Object Lock, so that nobody can delete them for this "
+           "time, such as 12h or 30d. The locks of earlier objects that a chain needs are "
+           "extended."),
+    OPTION(lock_mode, CHOICE, "lock-mode", "governance|compliance",
+           "With --lock-for. A governance lock can be lifted with the permission "
+           "s3:BypassGovernanceRetention, a compliance lock by nobody. Default: governance."),
+    OPTION(connections, U64, "connections", "N",
+           "Maximum number of connections to a bucket, 1 to 32. More than 4 are used only "
+           "where they are faster. Default: 32.",
+           .min = 1, .max = DC_TUNER_MAX_CONNECTIONS),
+    OPTION(memory, SIZE, "memory", "SIZE",
+           "Memory limit for buffering the parts of the upload. A part is 8Mi, or 1/5000 of "
+           "a disk above 39Gi. If the limit is too low for two parts, or for one part per "
+           "connection, DISK is read twice instead. Default: 64Mi.",
+           .min = DC_MIB),
+    OPTION(verify, FLAG, "verify", NULL,
+           "Read the object back from the bucket, and compare its checksum. The credentials "
+           "also have to allow reading."),
+    OPTION(headers, LIST, "header", "LINE",
+           "Header that the bucket requires, such as x-amz-server-side-encryption or "
+           "x-amz-request-payer. May be repeated."),
+    OPTION(user, STRING, "user", "NAME[:PASSWORD]",
+           "Access key ID and secret key, or user of a container registry. Without "
+           ":PASSWORD, it is read from the environment variable DECANT_PASSWORD, which other "
+           "users of this computer cannot see."),
+    {0},
+};
 
-static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "format",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->file_format,
-        .arg = "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst",
-        .help = "Format in which the disk is stored. raw stores the bytes of DISK unchanged, "
-                "qcow2 omits zeros, and gzip and zstd compress it. tar is for a directory. "
-                "auto selects by the file extension: .qcow2, .gz, .zst, .tar, .tar.gz or "
-                ".tar.zst, zstd for .decant-chain, else raw. Container images have a qcow2 or "
-                "raw disk; auto is qcow2. "
-                "Default: auto."};
-    *o++ = (struct dc_opt){
-        .name = "raw-disk",
-        .kind = DC_OPT_FLAG,
-        .value = &s->raw_disk,
-        .help = "DISK is a raw disk, even if it begins like an image, an archive or text. "
-                "A .decant-chain records this, and qcow2 preserves it. Other formats refuse "
-                "such a disk, because it would be misread on import."};
-    *o++ = (struct dc_opt){
-        .name = "accept-loss",
-        .kind = DC_OPT_LIST,
-        .value = &s->accepted_losses,
-        .arg = "NAMES",
-        .help =
-            "Push a directory that would otherwise be refused. EmptyDirectory: it contains no "
-            "files. MountedData: file systems are mounted below it, and their files are "
-            "omitted."};
-    *o++ =
-        (struct dc_opt){.name = "key",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->key,
-                        .arg = "FILE",
-                        .help = "Compress, and encrypt with the first identity in FILE, as "
-                                "age-keygen writes it. An interrupted push then starts over."};
-    o = add_chain_opts(o, s);
-    *o++ = (struct dc_opt){
-        .name = "lock-for",
-        .kind = DC_OPT_STRING,
-        .value = &s->lock_for,
-        .arg = "DURATION",
-        .help = "Lock the objects with S3 Object Lock, so that nobody can delete them for this "
-                "time, such as 12h or 30d. The locks of earlier "
-                "objects that a chain needs are extended."};
-    *o++ = (struct dc_opt){
-        .name = "lock-mode",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->lock_mode,
-        .arg = "governance|compliance",
-        .help = "With --lock-for. A governance lock can be lifted with the permission "
-                "s3:BypassGovernanceRetention, a compliance lock by nobody. Default: "
-                "governance."};
-    *o++ = (struct dc_opt){.name = "connections",
-                           .kind = DC_OPT_U64,
-                           .value = &s->connections,
-                           .arg = "N",
-                           .min = 1,
-                           .max = DC_TUNER_MAX_CONNECTIONS,
-                           .help = "Maximum number of connections to a bucket, 1 to 32. More "
-                                   "than 4 are used only where they are faster. Default: 32."};
-    *o++ = (struct dc_opt){
-        .name = "memory",
-        .kind = DC_OPT_SIZE,
-        .value = &s->memory,
-        .arg = "SIZE",
-        .min = DC_MIB,
-        .help = "Memory limit for buffering the parts of the upload. A part is 8Mi, or 1/5000 "
-                "of a disk above 39Gi. If the limit is too low for two parts, or for one part "
-                "per connection, DISK is read twice instead. Default: "
-                "64Mi."};
-    *o++ = (struct dc_opt){.name = "verify",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->verify,
-                           .help = "Read the object back from the bucket, and compare its "
-                                   "checksum. The credentials also have to allow reading."};
-    return o;
-}
+static const struct dc_opt push_server_options[] = {
+    OPTION(insecure, FLAG, "insecure", NULL,
+           "Do not verify the server's certificate. Others on the network can then read the "
+           "disk."),
+    OPTION(plain_http, FLAG, "plain-http", NULL,
+           "Write to a container registry without TLS. Others on the network can then read "
+           "the password and the disk."),
+    OPTION(platform, STRING, "platform", "ARCH",
+           "Architecture of a disk in a container image, such as arm64. Default: that of "
+           "this computer."),
+    {0},
+};
 
-static struct dc_opt *add_push_server_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "header",
-        .kind = DC_OPT_LIST,
-        .value = &s->headers,
-        .arg = "LINE",
-        .help = "Header that the bucket requires, such as x-amz-server-side-encryption or "
-                "x-amz-request-payer. May be repeated."};
-    *o++ = (struct dc_opt){
-        .name = "user",
-        .kind = DC_OPT_STRING,
-        .value = &s->user,
-        .arg = "NAME[:PASSWORD]",
-        .help = "Access key ID and secret key, or user of a container registry. Without "
-                ":PASSWORD, it is read from the environment variable DECANT_PASSWORD, which "
-                "other users of this computer cannot see."};
-    o = add_opt_ca_file(o, s);
-    *o++ = (struct dc_opt){.name = "insecure",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->insecure,
-                           .help = "Do not verify the server's certificate. Others on the "
-                                   "network can then read the disk."};
-    *o++ = (struct dc_opt){.name = "plain-http",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->plain_http,
-                           .help = "Write to a container registry without TLS. Others on the "
-                                   "network can then read the password and the disk."};
-    *o++ = (struct dc_opt){.name = "platform",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->platform,
-                           .arg = "ARCH",
-                           .help = "Architecture of a disk in a container image, such as "
-                                   "arm64. Default: that of this computer."};
-    return o;
-}
+/* --- decant copy and decant inspect --- */
 
-static void init_push_table(struct copy_tables *t, struct copy_settings *s)
-{
-    struct dc_opt *o = add_push_server_opts(add_push_opts(t->opts[COPY_COMMAND_PUSH], s), s);
+static const struct dc_opt content_options[] = {
+    OPTION(checksum, STRING, "checksum", "ALG[:HEX]",
+           "Compute the checksum of the source, before decompression, with md5, sha1, sha256 "
+           "or sha512. With :HEX, fail if it differs. This uses up to one CPU. Default: no "
+           "checksum."),
+    OPTION(format, CHOICE, "format", "auto|raw|qcow2|vmdk|vdi|vhd|vhdx",
+           "Format of the image after decompression. auto detects it, raw copies the bytes "
+           "unchanged. With any other, images of another format are refused. Default: auto."),
+    OPTION(compression, CHOICE, "compression", "auto|none|gzip|zstd",
+           "Compression of a backup. With any value but auto, the decompressed data is "
+           "copied unchanged, even if it looks like an image, an archive or compressed data. "
+           "Default: auto, which follows the record of a backup chain."),
+    OPTION(content, CHOICE, "content", "image|archive|files",
+           "Content of SOURCE: a disk image; a zip or tar archive (optionally compressed), "
+           "which is unpacked into the directory TARGET; or the files under a prefix in a "
+           "bucket, in a model or in an OCI artifact, or one file on a web server. Sparse "
+           "files of an archive with more than 400,000 data ranges are refused. Default: "
+           "files for hf:// and for a bucket URL that ends with a slash, archive for a "
+           "backup chain and a directory, else image."),
+    OPTION(device_nodes, FLAG, "device-nodes", NULL,
+           "Create the device nodes of an archive. Default: extract everything else, and "
+           "fail with a list of them."),
+    OPTION(layout, CHOICE, "layout", "plain|hub-cache",
+           "For hf://: plain puts the files directly into TARGET. hub-cache arranges them so "
+           "that TARGET can serve as HF_HUB_CACHE. Default: plain."),
+    OPTION(owner, STRING, "owner", "UID[:GID]",
+           "Numeric owner of the copied files and directories. Default: you, or for root the "
+           "owners in an archive."),
+    OPTION(file_mode, STRING, "file-mode", "MODE",
+           "Permissions of the copied files, in octal. Default: as in an archive, else 0644, "
+           "but private files of a container image stay private."),
+    OPTION(directory_mode, STRING, "directory-mode", "MODE",
+           "Permissions of the copied directories, in octal. The owner must have all "
+           "permissions. Default: as in an archive, else 0755."),
+    {0},
+};
 
-    o = add_opt_output(add_opt_sandboxing(add_opt_progress(o, s), s), s);
-    *o = (struct dc_opt){0};
-    assert(o < &t->opts[COPY_COMMAND_PUSH][COPY_OPTS_MAX]);
-    t->words[COPY_COMMAND_PUSH][0] =
-        (struct dc_positional_arg){.name = "DISK",
-                                   .value = &s->source,
-                                   .help = "What to send: a block device, a file, or a "
-                                           "directory. It must not change during the push."};
-    t->words[COPY_COMMAND_PUSH][1] = (struct dc_positional_arg){
-        .name = "URL",
-        .value = &s->target,
-        .help = "Object (s3://BUCKET/KEY) or file (a path that begins with / or ./) to create "
-                "or replace, or container image with the disk (docker://HOST/NAME:TAG), which "
-                "KubeVirt boots as a containerDisk. It appears only when it is complete."};
-    t->commands[COPY_COMMAND_PUSH] = (struct dc_program){
-        .name = "decant push",
-        .summary = "Store a disk in a bucket, a directory or a container registry.",
-        .opts = t->opts[COPY_COMMAND_PUSH],
-        .positional_args = t->words[COPY_COMMAND_PUSH],
-        .seen = &s->seen};
-}
+static const struct dc_opt inspect_options[] = {
+    OPTION(lists_files, FLAG, "files", NULL,
+           "SOURCE contains files, as with decant copy --content files. Not needed for "
+           "hf://, and for a bucket URL that ends with a slash."),
+    {0},
+};
 
-/* --- decant copy, decant inspect, and all tables together --- */
+static const struct dc_opt filter_options[] = {
+    OPTION(include, LIST, "include", "PATTERN",
+           "Copy only the files whose path matches, such as '*.json' or onnx/. The wildcard "
+           "* matches slashes too. A pattern that matches no file is an error. May be "
+           "repeated. Default: all files."),
+    OPTION(exclude, LIST, "exclude", "PATTERN",
+           "Skip the files whose path matches, even if they are included. May be repeated."),
+    {0},
+};
+
+static const struct dc_opt target_options[] = {
+    OPTION(size, SIZE, "size", "SIZE",
+           "Size of the target if it is a regular file, such as 20Gi. Larger images are "
+           "refused. Default: the size of the image.",
+           .min = 1),
+    OPTION(preallocate, FLAG, "preallocate", NULL,
+           "Allocate all space before writing if the target is a regular file. Default: the "
+           "file is sparse."),
+    OPTION(tail, CHOICE, "tail", "zero|keep",
+           "What to do with the space of a block device past the end of the image: fill it "
+           "with zeros, or keep its data. Default: zero."),
+    OPTION(journal, STRING, "journal", "PATH",
+           "File in which to record the progress. After a crash or an interruption, the same "
+           "command resumes the copy, or starts over if the source has changed. The file is "
+           "deleted when the copy is complete. With --content archive, SOURCE must be a "
+           "backup: a chain, or one object with --compression. Default: none."),
+    OPTION(verify, FLAG, "verify", NULL,
+           "Read the target back after writing, and fail if it differs. The files of a "
+           "backup are compared with its table of files."),
+    OPTION(connections, U64, "connections", "N",
+           "Maximum number of connections to the source, 1 to 32. More are opened only while "
+           "they are faster, and one is kept as a standby. Default: 32.",
+           .min = 1, .max = DC_TUNER_MAX_CONNECTIONS),
+    OPTION(limit_rate, SIZE, "limit-rate", "SIZE",
+           "Bandwidth limit for reading the source, in bytes per second, such as 10Mi; at "
+           "least 1Ki. Default: no limit.",
+           .min = DC_KIB),
+    OPTION(memory, SIZE, "memory", "SIZE",
+           "Memory limit for buffers, at least 1Mi. Up to half of it holds the parts of a "
+           "download, so more is faster from a distant server. Default: 64Mi, and up to "
+           "136Mi more for those parts, xz or zstd --long.",
+           .min = DC_MIB),
+    OPTION(engine, CHOICE, "engine", "auto|uring|threads",
+           "How to write the target: with io_uring or with threads. auto uses io_uring if it "
+           "is allowed. Default: auto."),
+    {0},
+};
+
+static const struct dc_opt request_options[] = {
+    OPTION(single_request, FLAG, "single-request", NULL,
+           "Read the source with one plain GET request, without ranges, conditional headers "
+           "or extra connections. For links that can be used only once."),
+    OPTION(stall_timeout_s, U64, "stall-timeout", "SECONDS",
+           "How long a server may send nothing before the request is retried or fails, 1 to "
+           "3600. Default: 30, and up to 120 in retries if it has never answered; 600 with "
+           "--single-request.",
+           .min = 1, .max = 3600),
+    OPTION(headers, LIST, "header", "LINE",
+           "HTTP header to send to the source, as \"Name: value\". It is not sent to other "
+           "hosts after a redirect. Other users of this computer can see it on the command "
+           "line. May be repeated."),
+    OPTION(user, STRING, "user", "NAME[:PASSWORD]",
+           "User for HTTP basic authentication or for a container registry, or access key ID "
+           "for s3://. Without :PASSWORD, the password is read from the environment variable "
+           "DECANT_PASSWORD, which other users of this computer cannot see."),
+    OPTION(key, STRING, "key", "FILE",
+           "Decrypt SOURCE with one of the age identities in FILE, and reject it if it is "
+           "not encrypted. --checksum then applies to the encrypted file or index."),
+    {0},
+};
+
+static const struct dc_opt server_options[] = {
+    OPTION(insecure, FLAG, "insecure", NULL,
+           "Do not verify the server's certificate. Others on the network can then change "
+           "the image; use --checksum ALG:HEX to detect that."),
+    OPTION(deny, LIST, "deny-address", "CIDR",
+           "Network from which sources must not be read, also after a redirect, such as "
+           "10.0.0.0/8, fd00::/8 or a single address. 0.0.0.0/0 and ::/0 deny all. May be "
+           "repeated."),
+    OPTION(allow, LIST, "allow-address", "CIDR",
+           "Exception to --deny-address. May be repeated."),
+    OPTION(platform, STRING, "platform", "ARCH",
+           "Image to use if a container image exists for several platforms, such as arm64 or "
+           "linux/arm64. Default: the platform of this computer."),
+    OPTION(disk, STRING, "disk", "NAME",
+           "Disk to use if SOURCE has several: the path of a file in a tar, OVA or zip, or "
+           "the name of a file below /disk/ in a container image or of a layer of an OCI "
+           "artifact."),
+    OPTION(plain_http, FLAG, "plain-http", NULL,
+           "Read from a container registry without TLS. Others on the network can then read "
+           "the password, and change the image. With --insecure, TLS is tried first."),
+    {0},
+};
+
+/* --- Commands --- */
 
 static const struct dc_manual_row exits[] = {
 #define X(id, code, name, text) {#code, text},
@@ -301,351 +325,81 @@ static const struct dc_manual_section sections[] = {
     {NULL, NULL},
 };
 
-static struct dc_opt *add_credential_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ =
-        (struct dc_opt){.name = "header",
-                        .kind = DC_OPT_LIST,
-                        .value = &s->headers,
-                        .arg = "LINE",
-                        .help = "HTTP header to send to the source, as \"Name: value\". It is "
-                                "not sent to other hosts after a redirect. Other users of this "
-                                "computer can see it on the command line. May be repeated."};
-    *o++ = (struct dc_opt){
-        .name = "user",
-        .kind = DC_OPT_STRING,
-        .value = &s->user,
-        .arg = "NAME[:PASSWORD]",
-        .help = "User for HTTP basic authentication or for a container registry, or access key "
-                "ID for s3://. Without :PASSWORD, the password is read from the environment "
-                "variable DECANT_PASSWORD, which other users of this computer cannot see."};
-    *o++ = (struct dc_opt){
-        .name = "key",
-        .kind = DC_OPT_STRING,
-        .value = &s->key,
-        .arg = "FILE",
-        .help = "Decrypt SOURCE with one of the age identities in FILE, and reject it if it is "
-                "not encrypted. --checksum then applies to the encrypted file or index."};
-    return o;
-}
+static const struct dc_positional_arg source_argument = {
+    .name = "SOURCE",
+    .help = "What to read: a file or block device (PATH or file:PATH), - for standard input, "
+            "an http:// or https:// URL, an object in a bucket (s3://BUCKET/KEY or "
+            "gs://BUCKET/OBJECT), a prefix (s3://BUCKET/PREFIX/), a model or data set "
+            "(hf://OWNER/NAME[@REVISION], hf://datasets/OWNER/NAME), the disk in a container "
+            "image (docker://HOST/NAME:TAG, or oci-archive:PATH for a tar file), an NBD "
+            "export (nbd://HOST/EXPORT, nbds://HOST/EXPORT with TLS, or "
+            "nbd+unix:///EXPORT?socket=PATH), or blank:SIZE for zeros."};
 
-static struct dc_opt *add_request_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "single-request",
-        .kind = DC_OPT_FLAG,
-        .value = &s->single_request,
-        .help = "Read the source with one plain GET request, without ranges, conditional "
-                "headers or extra connections. For links that can be used only once."};
-    *o++ =
-        (struct dc_opt){.name = "stall-timeout",
-                        .kind = DC_OPT_U64,
-                        .value = &s->stall_timeout_s,
-                        .arg = "SECONDS",
-                        .min = 1,
-                        .max = 3600,
-                        .help = "How long a server may send nothing before the request is "
-                                "retried or fails, 1 to 3600. Default: 30, and up to 120 in "
-                                "retries if it has never answered; 600 with --single-request."};
-    return o;
-}
+static const struct dc_positional_arg target_argument = {
+    .name = "TARGET",
+    .help = "What to overwrite: a block device that is not in use, or a regular file, which "
+            "is written as TARGET.part and renamed once it is complete. For an archive or "
+            "for files: a directory."};
 
-static struct dc_opt *add_trust_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    o = add_opt_ca_file(o, s);
-    *o++ = (struct dc_opt){
-        .name = "insecure",
-        .kind = DC_OPT_FLAG,
-        .value = &s->insecure,
-        .help = "Do not verify the server's certificate. Others on the network can then change "
-                "the image; use --checksum ALG:HEX to detect that."};
-    *o++ = (struct dc_opt){.name = "deny-address",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->deny,
-                           .arg = "CIDR",
-                           .help = "Network from which sources must not be read, also after a "
-                                   "redirect, such as 10.0.0.0/8, fd00::/8 or a single "
-                                   "address. 0.0.0.0/0 and ::/0 deny all. May be repeated."};
-    *o++ = (struct dc_opt){.name = "allow-address",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->allow,
-                           .arg = "CIDR",
-                           .help = "Exception to --deny-address. May be repeated."};
-    return o;
-}
+static const struct dc_positional_arg disk_argument = {
+    .name = "DISK",
+    .help = "What to send: a block device, a file, or a directory. It must not change during "
+            "the push."};
 
-static struct dc_opt *add_registry_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "platform",
-        .kind = DC_OPT_STRING,
-        .value = &s->platform,
-        .arg = "ARCH",
-        .help = "Image to use if a container image exists for several platforms, such as arm64 "
-                "or linux/arm64. Default: the platform of this computer."};
-    *o++ = (struct dc_opt){
-        .name = "disk",
-        .kind = DC_OPT_STRING,
-        .value = &s->disk,
-        .arg = "NAME",
-        .help =
-            "Disk to use if SOURCE has several: the path of a file in a tar, OVA or zip, or "
-            "the name of a file below /disk/ in a container image or of a layer of an OCI "
-            "artifact."};
-    *o++ = (struct dc_opt){
-        .name = "plain-http",
-        .kind = DC_OPT_FLAG,
-        .value = &s->plain_http,
-        .help =
-            "Read from a container registry without TLS. Others on the network can then "
-            "read the password, and change the image. With --insecure, TLS is tried first."};
-    return o;
-}
+static const struct dc_positional_arg url_argument = {
+    .name = "URL",
+    .help = "Object (s3://BUCKET/KEY) or file (a path that begins with / or ./) to create or "
+            "replace, or container image with the disk (docker://HOST/NAME:TAG), which "
+            "KubeVirt boots as a containerDisk. It appears only when it is complete."};
 
-static struct dc_opt *add_image_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "checksum",
-        .kind = DC_OPT_STRING,
-        .value = &s->checksum,
-        .arg = "ALG[:HEX]",
-        .help = "Compute the checksum of the source, before decompression, with md5, sha1, "
-                "sha256 or sha512. With :HEX, fail if it differs. This uses up to one CPU. "
-                "Default: no checksum."};
-    *o++ = (struct dc_opt){.name = "format",
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->format,
-                           .arg = "auto|raw|qcow2|vmdk|vdi|vhd|vhdx",
-                           .help = "Format of the image after decompression. auto detects it, "
-                                   "raw copies the bytes unchanged. With any other, images of "
-                                   "another format are refused. Default: auto."};
-    *o++ =
-        (struct dc_opt){.name = "compression",
-                        .kind = DC_OPT_CHOICE,
-                        .value = &s->compression,
-                        .arg = "auto|none|gzip|zstd",
-                        .help = "Compression of a backup. With any value but auto, the "
-                                "decompressed data is copied unchanged, even if it looks like "
-                                "an image, an archive or compressed data. Default: auto, which "
-                                "follows the record of a backup chain."};
-    *o++ = (struct dc_opt){
-        .name = "content",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->content,
-        .arg = "image|archive|files",
-        .help =
-            "Content of SOURCE: a disk image; a zip or tar archive (optionally compressed), "
-            "which is unpacked into the directory TARGET; or the files under a prefix in a "
-            "bucket, in a model or in an OCI artifact, or one file on a web server. Sparse "
-            "files of an archive with more than 400,000 data ranges are refused. Default: "
-            "files for hf:// and for a bucket URL that ends with a slash, archive for a backup "
-            "chain and a directory, else image."};
-    return o;
-}
-
-static struct dc_opt *add_archive_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "device-nodes",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->device_nodes,
-                           .help = "Create the device nodes of an archive. Default: extract "
-                                   "everything else, and fail with a list of them."};
-    return o;
-}
-
-static struct dc_opt *add_filter_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "include",
-        .kind = DC_OPT_LIST,
-        .value = &s->include,
-        .arg = "PATTERN",
-        .help = "Copy only the files whose path matches, such as '*.json' or onnx/. The "
-                "wildcard * matches slashes too. A pattern that matches no file is an error. "
-                "May be repeated. Default: all files."};
-    *o++ = (struct dc_opt){
-        .name = "exclude",
-        .kind = DC_OPT_LIST,
-        .value = &s->exclude,
-        .arg = "PATTERN",
-        .help =
-            "Skip the files whose path matches, even if they are included. May be repeated."};
-    return o;
-}
-
-static struct dc_opt *add_file_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "layout",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->layout,
-        .arg = "plain|hub-cache",
-        .help = "For hf://: plain puts the files directly into TARGET. hub-cache arranges them "
-                "so that TARGET can serve as HF_HUB_CACHE. Default: plain."};
-    *o++ = (struct dc_opt){.name = "owner",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->owner,
-                           .arg = "UID[:GID]",
-                           .help = "Numeric owner of the copied files and directories. "
-                                   "Default: you, or for root the owners in an archive."};
-    *o++ = (struct dc_opt){
-        .name = "file-mode",
-        .kind = DC_OPT_STRING,
-        .value = &s->file_mode,
-        .arg = "MODE",
-        .help = "Permissions of the copied files, in octal. Default: as in an archive, else "
-                "0644, but private files of a container image stay private."};
-    *o++ = (struct dc_opt){
-        .name = "directory-mode",
-        .kind = DC_OPT_STRING,
-        .value = &s->directory_mode,
-        .arg = "MODE",
-        .help = "Permissions of the copied directories, in octal. The owner must "
-                "have all permissions. Default: as in an archive, else 0755."};
-    return add_filter_opts(o, s);
-}
-
-static struct dc_opt *add_target_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ =
-        (struct dc_opt){.name = "size",
-                        .kind = DC_OPT_SIZE,
-                        .value = &s->size,
-                        .arg = "SIZE",
-                        .min = 1,
-                        .help = "Size of the target if it is a regular file, such as 20Gi. "
-                                "Larger images are refused. Default: the size of the image."};
-    *o++ = (struct dc_opt){.name = "preallocate",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->preallocate,
-                           .help = "Allocate all space before writing if the target is a "
-                                   "regular file. Default: the file is sparse."};
-    *o++ = (struct dc_opt){
-        .name = "tail",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->tail,
-        .arg = "zero|keep",
-        .help = "What to do with the space of a block device past the end of the image: fill "
-                "it with zeros, or keep its data. Default: zero."};
-    *o++ = (struct dc_opt){
-        .name = "journal",
-        .kind = DC_OPT_STRING,
-        .value = &s->journal,
-        .arg = "PATH",
-        .help = "File in which to record the progress. After a crash or an interruption, the "
-                "same command resumes the copy, or starts over if the source has changed. The "
-                "file is deleted when the copy is complete. With --content archive, SOURCE "
-                "must be a backup: a chain, or one object with --compression. Default: none."};
-    *o++ =
-        (struct dc_opt){.name = "verify",
-                        .kind = DC_OPT_FLAG,
-                        .value = &s->verify,
-                        .help = "Read the target back after writing, and fail if it differs. "
-                                "The files of a backup are compared with its table of files."};
-    return o;
-}
-
-static struct dc_opt *add_tuning_opts(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "connections",
-                           .kind = DC_OPT_U64,
-                           .value = &s->connections,
-                           .arg = "N",
-                           .min = 1,
-                           .max = DC_TUNER_MAX_CONNECTIONS,
-                           .help = "Maximum number of connections to the source, 1 to 32. "
-                                   "More are opened only while they are faster, and one is "
-                                   "kept as a standby. Default: 32."};
-    *o++ = (struct dc_opt){.name = "limit-rate",
-                           .kind = DC_OPT_SIZE,
-                           .value = &s->limit_rate,
-                           .arg = "SIZE",
-                           .min = DC_KIB,
-                           .help = "Bandwidth limit for reading the source, in bytes per "
-                                   "second, such as 10Mi; at least 1Ki. Default: no limit."};
-    *o++ = (struct dc_opt){
-        .name = "memory",
-        .kind = DC_OPT_SIZE,
-        .value = &s->memory,
-        .arg = "SIZE",
-        .min = DC_MIB,
-        .help = "Memory limit for buffers, at least 1Mi. Up to half of it holds the parts of a "
-                "download, so more is faster from a distant server. Default: 64Mi, and up to "
-                "136Mi more for those parts, xz or zstd --long."};
-    *o++ = (struct dc_opt){.name = "engine",
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->engine,
-                           .arg = "auto|uring|threads",
-                           .help = "How to write the target: with io_uring or with threads. "
-                                   "auto uses io_uring if it is allowed. Default: auto."};
-    return add_opt_progress(o, s);
-}
-
-static void init_positional_args(struct dc_positional_arg *w, struct copy_settings *s,
-                                 bool target)
-{
-    *w++ = (struct dc_positional_arg){
-        .name = "SOURCE",
-        .value = &s->source,
-        .help = "What to read: a file or block device (PATH or file:PATH), - for standard "
-                "input, an http:// or https:// URL, an object in a bucket (s3://BUCKET/KEY or "
-                "gs://BUCKET/OBJECT), a prefix (s3://BUCKET/PREFIX/), a model or data set "
-                "(hf://OWNER/NAME[@REVISION], hf://datasets/OWNER/NAME), the disk in a "
-                "container image (docker://HOST/NAME:TAG, or oci-archive:PATH for a tar file), "
-                "an NBD export (nbd://HOST/EXPORT, nbds://HOST/EXPORT with TLS, or "
-                "nbd+unix:///EXPORT?socket=PATH), or blank:SIZE for zeros."};
-    if (target)
-        *w++ = (struct dc_positional_arg){
-            .name = "TARGET",
-            .value = &s->target,
-            .help = "What to overwrite: a block device that is not in use, or a regular file, "
-                    "which is written as TARGET.part and renamed once it is complete. For an "
-                    "archive or for files: a directory."};
-    *w = (struct dc_positional_arg){0};
-}
-
-static void init_copy_and_inspect_opts(struct copy_tables *t, struct copy_settings *s)
-{
-    struct dc_opt *o = t->opts[COPY_COMMAND_COPY];
-
-    o = add_target_opts(add_file_opts(add_archive_opts(add_image_opts(o, s), s), s), s);
-    o = add_trust_opts(add_credential_opts(add_request_opts(add_tuning_opts(o, s), s), s), s);
-    o = add_opt_output(add_opt_sandboxing(add_registry_opts(o, s), s), s);
-    *o = (struct dc_opt){0};
-    assert(o < &t->opts[COPY_COMMAND_COPY][COPY_OPTS_MAX]);
-    o = t->opts[COPY_COMMAND_INSPECT];
-    *o++ = (struct dc_opt){
-        .name = "files",
-        .kind = DC_OPT_FLAG,
-        .value = &s->lists_files,
-        .help = "SOURCE contains files, as with decant copy --content files. Not needed for "
-                "hf://, and for a bucket URL that ends with a slash."};
-    o = add_request_opts(add_filter_opts(o, s), s);
-    o = add_registry_opts(add_trust_opts(add_credential_opts(o, s), s), s);
-    o = add_opt_output(add_opt_sandboxing(o, s), s);
-    *o = (struct dc_opt){0};
-}
+static const struct command {
+    const char *name, *summary;
+    const struct dc_positional_arg *source, *target; /* `target` may be NULL. */
+    const struct dc_opt *options[9];                 /* Tables, in the order of --help. */
+} commands[COPY_COMMANDS] = {
+    [COPY_COMMAND_COPY] =
+        {"decant copy",
+         "Copy a disk image to a device or file, unpack an archive, or copy files.",
+         &source_argument,
+         &target_argument,
+         {content_options, filter_options, target_options, progress_option, request_options,
+          ca_file_option, server_options, common_options}},
+    [COPY_COMMAND_INSPECT] =
+        {"decant inspect",
+         "Show the format and size of an image, and whether it can be copied.",
+         &source_argument,
+         NULL,
+         {inspect_options, filter_options, request_options, ca_file_option, server_options,
+          common_options}},
+    [COPY_COMMAND_PUSH] = {"decant push",
+                           "Store a disk in a bucket, a directory or a container registry.",
+                           &disk_argument,
+                           &url_argument,
+                           {push_options, ca_file_option, push_server_options, progress_option,
+                            common_options}},
+};
 
 void copy_tables_init(struct copy_tables *t, struct copy_settings *s)
 {
     *t = (struct copy_tables){0};
     *s = (struct copy_settings){0};
-    init_copy_and_inspect_opts(t, s);
-    init_positional_args(t->words[COPY_COMMAND_COPY], s, true);
-    init_positional_args(t->words[COPY_COMMAND_INSPECT], s, false);
-    t->commands[COPY_COMMAND_COPY] = (struct dc_program){
-        .name = "decant copy",
-        .summary = "Copy a disk image to a device or file, unpack an archive, or copy files.",
-        .opts = t->opts[COPY_COMMAND_COPY],
-        .positional_args = t->words[COPY_COMMAND_COPY],
-        .seen = &s->seen};
-    t->commands[COPY_COMMAND_INSPECT] = (struct dc_program){
-        .name = "decant inspect",
-        .summary = "Show the format and size of an image, and whether it can be copied.",
-        .opts = t->opts[COPY_COMMAND_INSPECT],
-        .positional_args = t->words[COPY_COMMAND_INSPECT],
-        .seen = &s->seen};
-    init_push_table(t, s);
+    for (size_t i = 0; i < COPY_COMMANDS; i++) {
+        const struct command *c = &commands[i];
+
+        for (size_t k = 0; k < DC_LEN(c->options) && c->options[k]; k++)
+            dc_opts_append(t->opts[i], COPY_OPTS_MAX, c->options[k], s);
+        t->words[i][0] = *c->source;
+        t->words[i][0].value = &s->source;
+        if (c->target) {
+            t->words[i][1] = *c->target;
+            t->words[i][1].value = &s->target;
+        }
+        t->commands[i] = (struct dc_program){.name = c->name,
+                                             .summary = c->summary,
+                                             .opts = t->opts[i],
+                                             .positional_args = t->words[i],
+                                             .seen = &s->seen};
+    }
     t->tool = (struct dc_tool){.name = "decant",
                                .summary = "copies disk images to devices and files",
                                .commands = t->commands,

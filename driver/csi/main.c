@@ -195,145 +195,77 @@ static int run_program(const struct settings *s)
     return rc == 0 ? 0 : 1;
 }
 
-static struct dc_opt *add_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "endpoint",
-        .kind = DC_OPT_STRING,
-        .value = &s->endpoint,
-        .arg = "unix:///PATH.sock",
-        .required = s->endpoint == NULL,
-        .help = "Socket on which the driver serves CSI. Default: $CSI_ENDPOINT."};
-    *o++ = (struct dc_opt){
-        .name = "node-id",
-        .kind = DC_OPT_STRING,
-        .value = &s->node_id,
-        .arg = "NAME",
-        .required = true,
-        .help = "Name of this node. It is the node_id in NodeGetInfo and the value of the "
-                "topology key topology.DRIVER/node, which ties volumes to their node."};
-    *o++ = (struct dc_opt){
-        .name = "data-dir",
-        .kind = DC_OPT_STRING,
-        .value = &s->data_dir,
-        .arg = "DIR",
-        .required = true,
-        .help = "Directory for the volumes, used by this driver only, on a file system that "
-                "supports sparse files. Its last component is created if it is missing."};
-    *o++ = (struct dc_opt){
-        .name = "driver-name",
-        .kind = DC_OPT_STRING,
-        .value = &s->driver_name,
-        .arg = "NAME",
-        .help = "Name of the CSI driver, at most 54 bytes. Default: csi.decant.dev."};
-    *o++ = (struct dc_opt){
-        .name = "kubelet-registration",
-        .kind = DC_OPT_STRING,
-        .value = &s->registration,
-        .arg = "PATH",
-        .help = "Socket for registering with kubelet, so that no registrar sidecar is needed; "
-                "or a directory, usually /var/lib/kubelet/plugins_registry, in which "
-                "DRIVER-reg.sock is created. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "default-fs",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->default_fs,
-        .arg = "ext4|xfs",
-        .help = "File system for a new volume if the storage class does not name one. ext4 "
-                "can only grow while it is mounted if the driver has CAP_SYS_RESOURCE. "
-                "Default: ext4."};
-    *o++ = (struct dc_opt){
-        .name = "attach-required",
-        .kind = DC_OPT_FLAG,
-        .value = &s->attach_required,
-        .help = "Require ControllerPublishVolume before a volume is staged, as drivers for "
-                "network storage do. Set attachRequired in the CSIDriver object to the same "
-                "value. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "max-volumes",
-        .kind = DC_OPT_U64,
-        .value = &s->max_volumes,
-        .arg = "N",
-        .max = 65536,
-        .help = "Maximum number of volumes on a node, reported by NodeGetInfo and enforced "
-                "with --attach-required. 0 means no limit. Default: 0."};
-    *o++ = (struct dc_opt){.name = "log-level",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->log_level,
-                           .arg = "LEVEL",
-                           .help = "debug, info, warn or error. Default: info."};
-    return o;
-}
+#define OPTION(...) DC_OPTION(struct settings, __VA_ARGS__)
 
-static struct dc_opt *add_test_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "no-topology",
-        .kind = DC_OPT_FLAG,
-        .value = &s->no_topology,
-        .help =
-            "For testing. Announce topology and report none, as Ceph RBD does. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "other-node",
-        .kind = DC_OPT_LIST,
-        .value = &s->other_nodes,
-        .arg = "NAME",
-        .help =
-            "For testing. With --attach-required: name of a further node to which volumes may "
-            "be attached, although their data stays here. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "zone",
-        .kind = DC_OPT_STRING,
-        .value = &s->zone,
-        .arg = "ZONE",
-        .help = "For testing. Zone of this node. Volumes then belong to a zone, with the "
-                "topology key topology.DRIVER/zone. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "zone-node",
-        .kind = DC_OPT_LIST,
-        .value = &s->zone_nodes,
-        .arg = "NAME,ZONE,SOCKET",
-        .help = "For testing. With --zone: also act as the node plugin of this node, on the "
-                "socket with this path. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "no-recovery",
-        .kind = DC_OPT_FLAG,
-        .value = &s->no_recovery,
-        .help = "For testing. As --no-stage; read-only mounts get norecovery. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "no-stage",
-        .kind = DC_OPT_FLAG,
-        .value = &s->no_stage,
-        .help = "For testing. Do not announce STAGE_UNSTAGE_VOLUME; publishing a volume then "
-                "includes staging. Default: off."};
-    *o++ = (struct dc_opt){.name = "no-block",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->no_block,
-                           .help = "For testing. Refuse block volumes. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "delay",
-        .kind = DC_OPT_U64,
-        .value = &s->delay_ms,
-        .arg = "MS",
-        .max = 60000,
-        .help = "For testing. Minimum milliseconds of each call that changes a volume; other "
-                "calls for that volume meanwhile fail with ABORTED. Default: 0."};
-    return o;
-}
+static const struct dc_opt options[] = {
+    OPTION(endpoint, STRING, "endpoint", "unix:///PATH.sock",
+           "Socket on which the driver serves CSI. Default: $CSI_ENDPOINT."),
+    OPTION(node_id, STRING, "node-id", "NAME",
+           "Name of this node. It is the node_id in NodeGetInfo and the value of the "
+           "topology key topology.DRIVER/node, which ties volumes to their node.",
+           .required = true),
+    OPTION(data_dir, STRING, "data-dir", "DIR",
+           "Directory for the volumes, used by this driver only, on a file system that "
+           "supports sparse files. Its last component is created if it is missing.",
+           .required = true),
+    OPTION(driver_name, STRING, "driver-name", "NAME",
+           "Name of the CSI driver, at most 54 bytes. Default: csi.decant.dev."),
+    OPTION(registration, STRING, "kubelet-registration", "PATH",
+           "Socket for registering with kubelet, so that no registrar sidecar is needed; or "
+           "a directory, usually /var/lib/kubelet/plugins_registry, in which DRIVER-reg.sock "
+           "is created. Default: none."),
+    OPTION(default_fs, CHOICE, "default-fs", "ext4|xfs",
+           "File system for a new volume if the storage class does not name one. ext4 can "
+           "only grow while it is mounted if the driver has CAP_SYS_RESOURCE. Default: ext4."),
+    OPTION(attach_required, FLAG, "attach-required", NULL,
+           "Require ControllerPublishVolume before a volume is staged, as drivers for "
+           "network storage do. Set attachRequired in the CSIDriver object to the same "
+           "value. Default: off."),
+    OPTION(max_volumes, U64, "max-volumes", "N",
+           "Maximum number of volumes on a node, reported by NodeGetInfo and enforced with "
+           "--attach-required. 0 means no limit. Default: 0.",
+           .max = 65536),
+    OPTION(log_level, STRING, "log-level", "LEVEL",
+           "debug, info, warn or error. Default: info."),
+    OPTION(no_topology, FLAG, "no-topology", NULL,
+           "For testing. Announce topology and report none, as Ceph RBD does. Default: off."),
+    OPTION(other_nodes, LIST, "other-node", "NAME",
+           "For testing. With --attach-required: name of a further node to which volumes may "
+           "be attached, although their data stays here. May be repeated. Default: none."),
+    OPTION(zone, STRING, "zone", "ZONE",
+           "For testing. Zone of this node. Volumes then belong to a zone, with the topology "
+           "key topology.DRIVER/zone. Default: none."),
+    OPTION(zone_nodes, LIST, "zone-node", "NAME,ZONE,SOCKET",
+           "For testing. With --zone: also act as the node plugin of this node, on the "
+           "socket with this path. May be repeated. Default: none."),
+    OPTION(no_recovery, FLAG, "no-recovery", NULL,
+           "For testing. As --no-stage; read-only mounts get norecovery. Default: off."),
+    OPTION(no_stage, FLAG, "no-stage", NULL,
+           "For testing. Do not announce STAGE_UNSTAGE_VOLUME; publishing a volume then "
+           "includes staging. Default: off."),
+    OPTION(no_block, FLAG, "no-block", NULL,
+           "For testing. Refuse block volumes. Default: off."),
+    OPTION(delay_ms, U64, "delay", "MS",
+           "For testing. Minimum milliseconds of each call that changes a volume; other "
+           "calls for that volume meanwhile fail with ABORTED. Default: 0.",
+           .max = 60000),
+    {0},
+};
 
 int main(int argc, char **argv)
 {
     struct settings s = {.endpoint = getenv("CSI_ENDPOINT"),
                          .driver_name = "csi.decant.dev",
                          .log_level = "info"};
-    struct dc_opt opts[23] = {0};
+    struct dc_opt opts[DC_LEN(options)] = {0};
     const struct dc_program program = {
         .name = "decant-csi",
         .summary = "CSI driver whose volumes are sparse files on one node",
         .opts = opts};
 
     (void)dc_disable_core_dumps();
-    (void)add_test_options(add_options(opts, &s), &s);
+    dc_opts_append(opts, DC_LEN(opts), options, &s);
+    opts[0].required = !s.endpoint; /* --endpoint, unless $CSI_ENDPOINT is set. */
     enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);
     if (answer != DC_OPTS_RUN)
         return answer == DC_OPTS_EXIT_OK ? 0 : 2;

@@ -8,7 +8,6 @@
  *   2  invalid options
  *   3  a worker was stopped before its work had succeeded; the journal is kept
  */
-#include <assert.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
@@ -42,7 +41,6 @@
 /* Delay between startup attempts with --sidecar. */
 #define RETRY_S 5
 
-enum { OPTIONS = 25 };
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_INTERRUPTED = 3 };
 
 struct settings {
@@ -56,210 +54,99 @@ struct settings {
     const char *log_level;
 };
 
-static struct dc_opt *add_node_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){.name = "node-name",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.node_name,
-                           .arg = "NAME",
-                           .help = "Name of this node in Kubernetes, used in the log. Default: "
-                                   "none, which only --reader accepts."};
-    *o++ = (struct dc_opt){.name = "listen",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.endpoint,
-                           .arg = "ADDR:PORT",
-                           .required = true,
-                           .help = "Address on which decant-controller reaches this agent."};
-    *o++ =
-        (struct dc_opt){.name = "tls-dir",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->agent.tls_dir,
-                        .arg = "DIR",
-                        .required = true,
-                        .help = "Directory with ca.crt, tls.crt and tls.key. The agent waits "
-                                "for these files and reads them again when they change."};
-    *o++ =
-        (struct dc_opt){.name = "kubelet-dir",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->agent.kubelet_dir,
-                        .arg = "DIR",
-                        .help = "Root directory of kubelet. The agent looks for CSI sockets in "
-                                "it and stages volumes below it. Default: /var/lib/kubelet."};
-    *o++ = (struct dc_opt){
-        .name = "state-dir",
-        .kind = DC_OPT_STRING,
-        .value = &s->agent.state_dir,
-        .arg = "DIR",
-        .help =
-            "Directory on this node in which the agent records its attached volumes and the "
-            "progress of its transfers. It must survive a restart. Default: /var/lib/decant."};
-    *o++ = (struct dc_opt){
-        .name = "http",
-        .kind = DC_OPT_STRING,
-        .value = &s->agent.http_endpoint,
-        .arg = "ADDR:PORT",
-        .help = "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9808 or "
-                "[::]:9808. Plain HTTP without authentication. Default: not served."};
-    *o++ = (struct dc_opt){
-        .name = "sidecar",
-        .kind = DC_OPT_FLAG,
-        .value = &s->sidecar,
-        .help = "Run in the pod of a CSI driver: if the agent cannot start, log why and keep "
-                "trying. An exit would make the driver's pod unready. Default: off."};
-    return o;
-}
+#define OPTION(...) DC_OPTION(struct settings, __VA_ARGS__)
 
-static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "writers",
-        .kind = DC_OPT_U64,
-        .value = &s->writers,
-        .arg = "N",
-        .min = 1,
-        .max = DC_LOOP_THREADS_MAX,
-        .help = "Threads that write to volumes. Each serves many fills. Default: 2."};
-    *o++ = (struct dc_opt){.name = "fills",
-                           .kind = DC_OPT_U64,
-                           .value = &s->fills,
-                           .arg = "N",
-                           .min = 1,
-                           .max = DC_TABLE_RUNNING_MAX,
-                           .help = "Maximum number of volumes to populate at the same time; "
-                                   "the others are queued. One namespace leaves an eighth of "
-                                   "them to others. Default: 64."};
-    *o++ = (struct dc_opt){.name = "fill-memory",
-                           .kind = DC_OPT_SIZE,
-                           .value = &s->agent.fill_memory,
-                           .arg = "SIZE",
-                           .min = DC_MIB,
-                           .help =
-                               "Memory limit for the buffers of one transfer, at least 1Mi. Up "
-                               "to half of it holds the parts of a download. Default: 64Mi, "
-                               "and up to 136Mi more for xz, for zstd --long, and for the "
-                               "parts of a transfer that starts while no other is running."};
-    *o++ = (struct dc_opt){
-        .name = "limit-rate",
-        .kind = DC_OPT_SIZE,
-        .value = &s->agent.bytes_per_s,
-        .arg = "BYTES",
-        .help =
-            "Bandwidth limit for all downloads and pushes of this agent together, in bytes per "
-            "second, such as 100Mi. It is divided evenly among namespaces, and then among "
-            "their transfers. Default: no limit."};
-    *o++ = (struct dc_opt){
-        .name = "connections",
-        .kind = DC_OPT_U64,
-        .value = &s->agent.connections,
-        .arg = "N",
-        .min = 1,
-        .max = 4096,
-        .help = "Maximum number of connections of all downloads and pushes of this agent "
-                "together. Each has at least 1 and at most 32. Default: 256."};
-    *o++ = (struct dc_opt){
-        .name = "allow-address",
-        .kind = DC_OPT_LIST,
-        .value = &s->allow,
-        .arg = "CIDR",
-        .help = "Exception to the denied networks, such as 192.168.7.0/24. The agent denies "
-                "this node's addresses, loopback, link-local, multicast and cloud metadata "
-                "addresses, and those in --deny-address. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){.name = "deny-address",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->deny,
-                           .arg = "CIDR",
-                           .help = "Additional network from which sources must not be read, "
-                                   "such as 10.0.0.0/8. May be repeated. Default: none."};
-    *o++ =
-        (struct dc_opt){.name = "node-address",
-                        .kind = DC_OPT_LIST,
-                        .value = &s->node,
-                        .arg = "ADDRESS",
-                        .help = "IP address of the node, needed if the agent runs in a pod "
-                                "with its own network. Sources at this address or at the pod's "
-                                "gateways are denied. May be repeated. Default: none."};
-    return o;
-}
-
-static struct dc_opt *add_pod_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){.name = "worker",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->worker,
-                           .help = "Run as a worker pod: populate the volume in --volume, then "
-                                   "exit. The exit code is 0 if its work has succeeded or was "
-                                   "released, and 3 if it was stopped before that. With --fill "
-                                   "and no volume, export from a reader pod. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "reader",
-        .kind = DC_OPT_FLAG,
-        .value = &s->reader,
-        .help = "Run as a reader pod: serve --volume, read-only, to the transfer in --fill. "
-                "Without --volume, answer only health checks. Of the other options, only "
-                "--listen, --tls-dir and --log-level apply. Default: off."};
-    *o++ = (struct dc_opt){.name = "volume",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.local_volume,
-                           .arg = "PATH",
-                           .help = "With --worker or --reader: the volume to populate or "
-                                   "serve, a block device or a directory. Default: none."};
-    *o++ = (struct dc_opt){.name = "volumes",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->volumes,
-                           .arg = "DIR",
-                           .help = "With --worker, in place of --volume: a directory with a "
-                                   "volume for each fill, named by the fill's ID. The process "
-                                   "runs until it is stopped. Default: none."};
-    *o++ = (struct dc_opt){.name = "source-volume",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->agent.local_source,
-                           .arg = "PATH",
-                           .help =
-                               "With --worker: the volume to copy from, a block device or a "
-                               "directory. Default: none; the source is not a mounted volume."};
-    *o++ =
-        (struct dc_opt){.name = "source-image",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->agent.local_image,
-                        .arg = "PATH",
-                        .help = "With --worker: the directory in which the container runtime "
-                                "has unpacked the image to import, or a socket that provides "
-                                "that directory. Default: none; images are downloaded."};
-    *o++ = (struct dc_opt){.name = "lend",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->agent.local_lends,
-                           .help = "With --worker: serve --volume to a worker on another node, "
-                                   "which copies it, instead of populating it. Default: off."};
-    *o++ =
-        (struct dc_opt){.name = "fill",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->agent.local_fill,
-                        .arg = "ID",
-                        .help = "With --worker or --reader: ID of the only transfer to accept. "
-                                "Default: for a worker, the first one that is requested."};
-    return o;
-}
-
-static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "confinement",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->sandboxing,
-        .arg = DC_SANDBOXING_WORDS,
-        .help = "Read and parse each image, archive and tree of files in a child process that "
-                "can reach only its source and its volume. auto uses what the kernel allows, "
-                "but an agent leaves the job to a worker pod unless it has a child process "
-                "with seccomp; "
-                "required refuses to start, or fails the transfer, if a sandbox feature is "
-                "unavailable. Default: auto."};
-    *o++ = (struct dc_opt){.name = "log-level",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->log_level,
-                           .arg = "LEVEL",
-                           .help = "debug, info, warn or error. Default: info."};
-    return o;
-}
+static const struct dc_opt options[] = {
+    OPTION(agent.node_name, STRING, "node-name", "NAME",
+           "Name of this node in Kubernetes, used in the log. Default: none, which only "
+           "--reader accepts."),
+    OPTION(agent.endpoint, STRING, "listen", "ADDR:PORT",
+           "Address on which decant-controller reaches this agent.", .required = true),
+    OPTION(agent.tls_dir, STRING, "tls-dir", "DIR",
+           "Directory with ca.crt, tls.crt and tls.key. The agent waits for these files and "
+           "reads them again when they change.",
+           .required = true),
+    OPTION(agent.kubelet_dir, STRING, "kubelet-dir", "DIR",
+           "Root directory of kubelet. The agent looks for CSI sockets in it and stages "
+           "volumes below it. Default: /var/lib/kubelet."),
+    OPTION(agent.state_dir, STRING, "state-dir", "DIR",
+           "Directory on this node in which the agent records its attached volumes and the "
+           "progress of its transfers. It must survive a restart. Default: /var/lib/decant."),
+    OPTION(agent.http_endpoint, STRING, "http", "ADDR:PORT",
+           "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9808 or [::]:9808. "
+           "Plain HTTP without authentication. Default: not served."),
+    OPTION(sidecar, FLAG, "sidecar", NULL,
+           "Run in the pod of a CSI driver: if the agent cannot start, log why and keep "
+           "trying. An exit would make the driver's pod unready. Default: off."),
+    OPTION(writers, U64, "writers", "N",
+           "Threads that write to volumes. Each serves many fills. Default: 2.", .min = 1,
+           .max = DC_LOOP_THREADS_MAX),
+    OPTION(fills, U64, "fills", "N",
+           "Maximum number of volumes to populate at the same time; the others are queued. "
+           "One namespace leaves an eighth of them to others. Default: 64.",
+           .min = 1, .max = DC_TABLE_RUNNING_MAX),
+    OPTION(agent.fill_memory, SIZE, "fill-memory", "SIZE",
+           "Memory limit for the buffers of one transfer, at least 1Mi. Up to half of it "
+           "holds the parts of a download. Default: 64Mi, and up to 136Mi more for xz, for "
+           "zstd --long, and for the parts of a transfer that starts while no other is "
+           "running.",
+           .min = DC_MIB),
+    OPTION(agent.bytes_per_s, SIZE, "limit-rate", "BYTES",
+           "Bandwidth limit for all downloads and pushes of this agent together, in bytes "
+           "per second, such as 100Mi. It is divided evenly among namespaces, and then among "
+           "their transfers. Default: no limit."),
+    OPTION(agent.connections, U64, "connections", "N",
+           "Maximum number of connections of all downloads and pushes of this agent "
+           "together. Each has at least 1 and at most 32. Default: 256.",
+           .min = 1, .max = 4096),
+    OPTION(allow, LIST, "allow-address", "CIDR",
+           "Exception to the denied networks, such as 192.168.7.0/24. The agent denies this "
+           "node's addresses, loopback, link-local, multicast and cloud metadata addresses, "
+           "and those in --deny-address. May be repeated. Default: none."),
+    OPTION(deny, LIST, "deny-address", "CIDR",
+           "Additional network from which sources must not be read, such as 10.0.0.0/8. May "
+           "be repeated. Default: none."),
+    OPTION(node, LIST, "node-address", "ADDRESS",
+           "IP address of the node, needed if the agent runs in a pod with its own network. "
+           "Sources at this address or at the pod's gateways are denied. May be repeated. "
+           "Default: none."),
+    OPTION(worker, FLAG, "worker", NULL,
+           "Run as a worker pod: populate the volume in --volume, then exit. The exit code "
+           "is 0 if its work has succeeded or was released, and 3 if it was stopped before "
+           "that. With --fill and no volume, export from a reader pod. Default: off."),
+    OPTION(reader, FLAG, "reader", NULL,
+           "Run as a reader pod: serve --volume, read-only, to the transfer in --fill. "
+           "Without --volume, answer only health checks. Of the other options, only "
+           "--listen, --tls-dir and --log-level apply. Default: off."),
+    OPTION(agent.local_volume, STRING, "volume", "PATH",
+           "With --worker or --reader: the volume to populate or serve, a block device or a "
+           "directory. Default: none."),
+    OPTION(volumes, STRING, "volumes", "DIR",
+           "With --worker, in place of --volume: a directory with a volume for each fill, "
+           "named by the fill's ID. The process runs until it is stopped. Default: none."),
+    OPTION(agent.local_source, STRING, "source-volume", "PATH",
+           "With --worker: the volume to copy from, a block device or a directory. Default: "
+           "none; the source is not a mounted volume."),
+    OPTION(agent.local_image, STRING, "source-image", "PATH",
+           "With --worker: the directory in which the container runtime has unpacked the "
+           "image to import, or a socket that provides that directory. Default: none; images "
+           "are downloaded."),
+    OPTION(agent.local_lends, FLAG, "lend", NULL,
+           "With --worker: serve --volume to a worker on another node, which copies it, "
+           "instead of populating it. Default: off."),
+    OPTION(agent.local_fill, STRING, "fill", "ID",
+           "With --worker or --reader: ID of the only transfer to accept. Default: for a "
+           "worker, the first one that is requested."),
+    OPTION(sandboxing, CHOICE, "confinement", DC_SANDBOXING_WORDS,
+           "Read and parse each image, archive and tree of files in a child process that can "
+           "reach only its source and its volume. auto uses what the kernel allows, but an "
+           "agent leaves the job to a worker pod unless it has a child process with seccomp; "
+           "required refuses to start, or fails the transfer, if a sandbox feature is "
+           "unavailable. Default: auto."),
+    OPTION(log_level, STRING, "log-level", "LEVEL",
+           "debug, info, warn or error. Default: info."),
+    {0},
+};
 
 static const struct dc_manual_row environment[] = {
     {"HTTP_PROXY, HTTPS_PROXY",
@@ -276,16 +163,13 @@ static const struct dc_manual_section sections[] = {{"ENVIRONMENT", environment}
 
 static enum dc_opts_result parse_options(struct settings *s, int argc, char **argv)
 {
-    struct dc_opt opts[OPTIONS + 1] = {0};
+    struct dc_opt opts[DC_LEN(options)] = {0};
     const struct dc_program program = {.name = "decant-node",
                                        .summary = "populates volumes on a node",
                                        .opts = opts,
                                        .sections = sections};
-    const struct dc_opt *end = add_other_options(
-        add_pod_options(add_limit_options(add_node_options(opts, s), s), s), s);
 
-    assert(end == opts + OPTIONS);
-    (void)end;
+    dc_opts_append(opts, DC_LEN(opts), options, s);
     return dc_opts_parse(&program, argc, argv);
 }
 
@@ -427,7 +311,7 @@ static const char *find_child_program(void)
 {
     static char held[48];
     dc_autofree char *own = realpath("/proc/self/exe", NULL);
-    const struct dc_sandbox_options options = {.mode = DC_SANDBOXING_AUTO, .program = held};
+    const struct dc_sandbox_options sandbox = {.mode = DC_SANDBOXING_AUTO, .program = held};
     struct dc_err err = {0};
     char path[PATH_MAX];
     unsigned missing;
@@ -439,7 +323,7 @@ static const char *find_child_program(void)
     if (fd < 0)
         return NULL;
     (void)snprintf(held, sizeof held, DC_OWN_DESCRIPTORS "%d", fd);
-    if (dc_sandbox_check(&options, &missing, &err) != 0 || missing & 1u << DC_SANDBOX_PROCESS) {
+    if (dc_sandbox_check(&sandbox, &missing, &err) != 0 || missing & 1u << DC_SANDBOX_PROCESS) {
         dc_log(
             DC_LOG_WARN, "node",
             "this program cannot be run, so decant-node runs itself as the sandboxed process",

@@ -19,44 +19,27 @@
 
 /* --- Options and metrics --- */
 
-static struct dc_opt *add_options(struct dc_opt *o, void *settings)
-{
-    struct dc_cache_limits *limits = settings;
+#define OPTION(...) DC_OPTION(struct dc_cache_limits, __VA_ARGS__)
 
-    *o++ = (struct dc_opt){.name = "cache-limit",
-                           .kind = DC_OPT_SIZE,
-                           .value = &limits->cluster_bytes,
-                           .arg = "SIZE",
-                           .max = INT64_MAX,
-                           .help =
-                               "Limit on the total storage requested by the cached volumes and "
-                               "spares of all Imports. 0 disables the cache. Default: 500Gi."};
-    *o++ =
-        (struct dc_opt){.name = "cache-namespace-limit",
-                        .kind = DC_OPT_SIZE,
-                        .value = &limits->namespace_bytes,
-                        .arg = "SIZE",
-                        .max = INT64_MAX,
-                        .help = "The same limit for the Imports of one namespace, whose "
-                                "ResourceQuota does not count these volumes. Default: 100Gi."};
-    *o++ =
-        (struct dc_opt){.name = "cache-max-days",
-                        .kind = DC_OPT_U64,
-                        .value = &limits->max_days,
-                        .arg = "N",
-                        .max = 36500,
-                        .help = "Age at which a cached volume is deleted, so that the next PVC "
-                                "reads and verifies the source again. 0: never. Default: 30."};
-    *o++ = (struct dc_opt){
-        .name = "cache-shared-namespace",
-        .kind = DC_OPT_LIST,
-        .value = &limits->shared,
-        .arg = "NAME",
-        .help = "Namespace whose Imports share cached volumes and spares with those of the "
-                "other namespaces listed here; * for all. Each PVC still checks the source "
-                "with its own credentials. May be repeated. Default: none."};
-    return o;
-}
+static const struct dc_opt options[] = {
+    OPTION(cluster_bytes, SIZE, "cache-limit", "SIZE",
+           "Limit on the total storage requested by the cached volumes and spares of all "
+           "Imports. 0 disables the cache. Default: 500Gi.",
+           .max = INT64_MAX),
+    OPTION(namespace_bytes, SIZE, "cache-namespace-limit", "SIZE",
+           "The same limit for the Imports of one namespace, whose ResourceQuota does not "
+           "count these volumes. Default: 100Gi.",
+           .max = INT64_MAX),
+    OPTION(max_days, U64, "cache-max-days", "N",
+           "Age at which a cached volume is deleted, so that the next PVC reads and verifies "
+           "the source again. 0: never. Default: 30.",
+           .max = 36500),
+    OPTION(shared, LIST, "cache-shared-namespace", "NAME",
+           "Namespace whose Imports share cached volumes and spares with those of the other "
+           "namespaces listed here; * for all. Each PVC still checks the source with its own "
+           "credentials. May be repeated. Default: none."),
+    {0},
+};
 
 enum cache_metric { BYTES, LIMIT, VOLUMES, HITS, DELETIONS, FAMILIES };
 
@@ -342,7 +325,7 @@ const struct dc_controller dc_cache_controller = {
     .kinds = kinds,
     .n_kinds = DC_LEN(kinds),
     .releases = true,
-    .add_options = add_options,
+    .options = options,
     .reconcilers = reconcilers,
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,

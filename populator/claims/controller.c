@@ -40,58 +40,46 @@
 
 /* --- Options --- */
 
-static struct dc_opt *add_options(struct dc_opt *o, void *settings)
-{
-    struct dc_claims_settings *s = settings;
+#define OPTION(...) DC_OPTION(struct dc_claims_settings, __VA_ARGS__)
 
-    *o++ = (struct dc_opt){
-        .name = "direct-driver",
-        .kind = DC_OPT_LIST,
-        .value = &s->agents.direct_drivers,
-        .arg = "NAME",
-        .help = "CSI driver whose node plugin the agents may call directly, in addition to "
-                "those that are tested or declared. Volumes of other drivers are populated by "
-                "worker pods. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "listed-drivers-only",
-        .kind = DC_OPT_FLAG,
-        .value = &s->agents.listed_only,
-        .help = "Let the agents call no other CSI drivers than those of --direct-driver. "
-                "Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "plain-http-registry",
-        .kind = DC_OPT_LIST,
-        .value = &s->agents.plain_registries,
-        .arg = "HOST[:PORT]",
-        .help =
-            "Container registry that Imports may read and exports write without TLS, such as "
-            "registry.example.org:5000. Others on the network can then read passwords and "
-            "change images. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){.name = "upload-token-seconds",
-                           .kind = DC_OPT_U64,
-                           .value = &s->token_s,
-                           .arg = "N",
-                           .min = 10,
-                           .max = 86400,
-                           .help = "Lifetime of an upload token. It is renewed after half of "
-                                   "that time. Default: 3600."};
-    *o++ = (struct dc_opt){
-        .name = "guard-seconds",
-        .kind = DC_OPT_U64,
-        .value = &s->guard_s,
-        .arg = "N",
-        .max = 86400,
-        .help = "When an agent has been populating a volume for this long, start a pod on its "
-                "node that keeps autoscalers from removing the node. 0: never. Default: 30."};
-    *o++ = (struct dc_opt){.name = "agent-check-seconds",
-                           .kind = DC_OPT_U64,
-                           .value = &s->agent_check_s,
-                           .arg = "N",
-                           .max = 86400,
-                           .help = "Interval at which the controller checks that each node "
-                                   "agent responds. 0 disables the checks. Default: 300."};
-    return dc_token_services_options(o, &s->agents.token_services);
-}
+static const struct dc_opt options[] = {
+    OPTION(agents.direct_drivers, LIST, "direct-driver", "NAME",
+           "CSI driver whose node plugin the agents may call directly, in addition to those "
+           "that are tested or declared. Volumes of other drivers are populated by worker "
+           "pods. May be repeated. Default: none."),
+    OPTION(agents.listed_only, FLAG, "listed-drivers-only", NULL,
+           "Let the agents call no other CSI drivers than those of --direct-driver. Default: "
+           "off."),
+    OPTION(agents.plain_registries, LIST, "plain-http-registry", "HOST[:PORT]",
+           "Container registry that Imports may read and exports write without TLS, such as "
+           "registry.example.org:5000. Others on the network can then read passwords and "
+           "change images. May be repeated. Default: none."),
+    OPTION(token_s, U64, "upload-token-seconds", "N",
+           "Lifetime of an upload token. It is renewed after half of that time. Default: "
+           "3600.",
+           .min = 10, .max = 86400),
+    OPTION(guard_s, U64, "guard-seconds", "N",
+           "When an agent has been populating a volume for this long, start a pod on its "
+           "node that keeps autoscalers from removing the node. 0: never. Default: 30.",
+           .max = 86400),
+    OPTION(agent_check_s, U64, "agent-check-seconds", "N",
+           "Interval at which the controller checks that each node agent responds. 0 "
+           "disables the checks. Default: 300.",
+           .max = 86400),
+    OPTION(agents.token_services.s3, LIST, "s3-token-service", "[STORE=]URL",
+           "Token service that issues ServiceAccounts credentials for Amazon S3, such as "
+           "https://sts.eu-west-1.amazonaws.com; or for the store STORE, such as "
+           "https://s3.example.org=https://s3.example.org. It receives their tokens. May be "
+           "repeated. Default: none."),
+    OPTION(agents.token_services.ca, STRING, "s3-token-service-ca", "NAME",
+           "ConfigMap in --namespace with the PEM certificates to trust, instead of the "
+           "system's, for token services that are given with a STORE. Default: none."),
+    OPTION(agents.token_services.google, STRING, "google-identity-provider", "NAME",
+           "Provider by which Google knows this cluster, so that ServiceAccounts can log in "
+           "to Google Cloud Storage: //iam.googleapis.com/projects/..., or on GKE "
+           "identitynamespace:PROJECT.svc.id.goog:CLUSTER-URL. Default: none."),
+    {0},
+};
 
 static int check_options(const void *settings, struct dc_err *err)
 {
@@ -286,7 +274,7 @@ const struct dc_controller dc_claims_controller = {
     .kinds = kinds,
     .n_kinds = DC_LEN(kinds),
     .releases = true,
-    .add_options = add_options,
+    .options = options,
     .check_options = check_options,
     .reconcilers = reconcilers,
     .n_reconcilers = DC_LEN(reconcilers),

@@ -93,270 +93,262 @@ const struct dc_manual_section *cli_get_manual_sections(void)
 
 /* --- Options --- */
 
-struct option {
-    size_t offset; /* Offset of the option's value in struct cli_settings. */
-    struct dc_opt opt;
-};
-#define OPTION(id, field, type, text, placeholder, ...) \
-    static const struct option id = {                   \
-        offsetof(struct cli_settings, field),           \
-        {.kind = DC_OPT_##type, .name = text, .arg = placeholder, __VA_ARGS__}}
+#define OPTION(id, ...) \
+    static const struct dc_opt id = DC_OPTION(struct cli_settings, __VA_ARGS__)
+#define SHARED_OPTION(id, ...) \
+    const struct dc_opt id = DC_OPTION(struct cli_settings, __VA_ARGS__)
 #define YEAR_S (365ull * 86400)
 
-OPTION(kubeconfig, kubeconfig, STRING, "kubeconfig", "FILE",
-       .help = "How to connect to the API server. Default: $KUBECONFIG, else ~/.kube/config, "
-               "else the pod's service account.");
-OPTION(context, context, STRING, "context", "NAME",
-       .help = "Context in the kubeconfig. Default: the current one.");
-OPTION(output, output, CHOICE, "output", "text|json|yaml", .letter = 'o',
-       .help = "Format of standard output. Default: text.");
-OPTION(ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
-       .help = "Namespace to use. Default: the namespace of the context.");
-OPTION(all_namespaces, all_namespaces, FLAG, "all-namespaces", NULL, .letter = 'A',
-       .help = "Show objects in all namespaces.");
-OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
-               "specify an object, exit when it succeeds or fails.");
-OPTION(
-    watch, watch, FLAG, "watch", NULL, .letter = 'w',
-    .help =
-        "Keep waiting even if the operation is blocked. Default: exit with 9 after 30 seconds "
-        "if somebody has to intervene, or after 5 minutes of errors that Decant retries.");
+SHARED_OPTION(
+    cli_option_kubeconfig, kubeconfig, STRING, "kubeconfig", "FILE",
+    "How to connect to the API server. Default: $KUBECONFIG, else ~/.kube/config, else "
+    "the pod's service account.");
+SHARED_OPTION(cli_option_context, context, STRING, "context", "NAME",
+              "Context in the kubeconfig. Default: the current one.");
+OPTION(output, output, CHOICE, "output", "text|json|yaml",
+       "Format of standard output. Default: text.", .letter = 'o');
+SHARED_OPTION(cli_option_namespace, ns, STRING, "namespace", "NAMESPACE",
+              "Namespace to use. Default: the namespace of the context.", .letter = 'n');
+OPTION(all_namespaces, all_namespaces, FLAG, "all-namespaces", NULL,
+       "Show objects in all namespaces.", .letter = 'A');
+OPTION(follow, watch, FLAG, "watch", NULL,
+       "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
+       "specify an object, exit when it succeeds or fails.",
+       .letter = 'w');
+OPTION(watch, watch, FLAG, "watch", NULL,
+       "Keep waiting even if the operation is blocked. Default: exit with 9 after 30 seconds "
+       "if somebody has to intervene, or after 5 minutes of errors that Decant retries.",
+       .letter = 'w');
 
-OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
-       .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
-               "operation continues in the cluster. Default: no limit.");
-OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Has no effect: this command waits unless you specify --no-wait.");
-OPTION(no_wait, no_wait, FLAG, "no-wait", NULL,
-       .help = "Exit as soon as the operation has started.");
-OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server", .implied = "client",
-       .help = "Print the manifests instead of creating the objects. With --dry-run=server, "
-               "the API server also validates them.");
+SHARED_OPTION(
+    cli_option_timeout, timeout_s, DURATION, "timeout", "DURATION",
+    "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The operation "
+    "continues in the cluster. Default: no limit.",
+    .max = YEAR_S);
+SHARED_OPTION(cli_option_watch_anyway, watch, FLAG, "watch", NULL,
+              "Has no effect: this command waits unless you specify --no-wait.", .letter = 'w');
+SHARED_OPTION(cli_option_no_wait, no_wait, FLAG, "no-wait", NULL,
+              "Exit as soon as the operation has started.");
+OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server",
+       "Print the manifests instead of creating the objects. With --dry-run=server, the API "
+       "server also validates them.",
+       .implied = "client");
 OPTION(secret, secret, STRING, "secret", "SECRET",
-       .help = "Secret with the credentials for the server.");
+       "Secret with the credentials for the server.");
 OPTION(ca_config_map, ca_config_map, STRING, "ca-config-map", "CONFIGMAP",
-       .help = "ConfigMap with the CA certificate of the server. Default: the system's CAs.");
+       "ConfigMap with the CA certificate of the server. Default: the system's CAs.");
 
 /* Options for snapshots and backups. */
 OPTION(cron, cron, STRING, "cron", "EXPRESSION",
-       .help = "When to take snapshots, such as '0 2 * * *' or @daily. Required for a new "
-               "schedule.");
+       "When to take snapshots, such as '0 2 * * *' or @daily. Required for a new schedule.");
 OPTION(suspend, suspend, FLAG, "suspend", NULL,
-       .help = "Take no scheduled snapshots or backups until --resume.");
-OPTION(resume, resume, FLAG, "resume", NULL, .help = "Resume a suspended schedule.");
+       "Take no scheduled snapshots or backups until --resume.");
+OPTION(resume, resume, FLAG, "resume", NULL, "Resume a suspended schedule.");
 OPTION(remove_schedule, remove, FLAG, "remove", NULL,
-       .help =
-           "Remove the schedule, and cancel a running backup. Its snapshots and backups are "
-           "kept.");
+       "Remove the schedule, and cancel a running backup. Its snapshots and backups are kept.");
 OPTION(time_zone, time_zone, STRING, "time-zone", "ZONE",
-       .help = "Time zone of --cron, such as Europe/Berlin. Default: UTC.");
+       "Time zone of --cron, such as Europe/Berlin. Default: UTC.");
 OPTION(to_bucket, url, STRING, "to", "URL",
-       .help = "Where to store backups: s3://BUCKET/PREFIX for Amazon S3, or "
-               "https://ENDPOINT/BUCKET/PREFIX. Default: only take snapshots.");
-OPTION(
-    key_secret, key_secret, STRING, "key-secret", "SECRET",
-    .help =
-        "Encrypt the backups with the age identity in this Secret, under the data key `key`.");
-OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
-       .help =
-           "Number of backups to keep, or of snapshots if there is no --to. Default: all "
-           "backups. The cluster keeps 1 snapshot with --stop, otherwise 3 with --to, or all.");
+       "Where to store backups: s3://BUCKET/PREFIX for Amazon S3, or "
+       "https://ENDPOINT/BUCKET/PREFIX. Default: only take snapshots.");
+OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
+       "Encrypt the backups with the age identity in this Secret, under the data key `key`.");
+OPTION(keep, keep, U64, "keep", "N",
+       "Number of backups to keep, or of snapshots if there is no --to. Default: all "
+       "backups. The cluster keeps 1 snapshot with --stop, otherwise 3 with --to, or all.",
+       .min = 1, .max = INT32_MAX);
 OPTION(name, name, STRING, "name", "NAME",
-       .help = "Name of the new object. Default: derived from the argument.");
+       "Name of the new object. Default: derived from the argument.");
 OPTION(to_workload, target, STRING, "to", "KIND/NAME",
-       .help = "Workload or PVC to restore. A new name creates a copy, which is not started. "
-               "Default: the source of the snapshot or backup.");
+       "Workload or PVC to restore. A new name creates a copy, which is not started. "
+       "Default: the source of the snapshot or backup.");
 OPTION(stop, stop, FLAG, "stop", NULL,
-       .help = "Stop the pods or the VM that use the PVCs, as late as possible and all "
-               "together. They start again afterwards. Default: fail if any is running.");
+       "Stop the pods or the VM that use the PVCs, as late as possible and all together. "
+       "They start again afterwards. Default: fail if any is running.");
 OPTION(stop_to_move, stop, FLAG, "stop", NULL,
-       .help = "Evict the pods that use the PVCs, one replica at a time and within their "
-               "PodDisruptionBudget. If the budget can never allow that, delete them. "
-               "Default: fail if any is running.");
+       "Evict the pods that use the PVCs, one replica at a time and within their "
+       "PodDisruptionBudget. If the budget can never allow that, delete them. Default: fail "
+       "if any is running.");
 OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
-       .help = "Whether to keep the replaced volumes for a day, for `decant undo`. "
-               "Default: if-possible.");
-OPTION(claims, claims, LIST, "pvc", "PVC", .help = "Select only this PVC. Default: all PVCs.");
+       "Whether to keep the replaced volumes for a day, for `decant undo`. Default: "
+       "if-possible.");
+OPTION(claims, claims, LIST, "pvc", "PVC", "Select only this PVC. Default: all PVCs.");
 OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
-       .help = "StorageClass of the new volumes. Default: unchanged.");
+       "StorageClass of the new volumes. Default: unchanged.");
 OPTION(restored_class, storage_class, STRING, "storage-class", "CLASS",
-       .help =
-           "StorageClass of the new PVCs. Default: that of the replaced PVC, or else of the "
-           "source volume.");
-OPTION(new_size, size, SIZE, "size", "SIZE", .min = 1,
-       .help = "Size of each new volume, such as 10Gi. Block volumes cannot shrink. Default: "
-               "unchanged.");
+       "StorageClass of the new PVCs. Default: that of the replaced PVC, or else of the "
+       "source volume.");
+OPTION(new_size, size, SIZE, "size", "SIZE",
+       "Size of each new volume, such as 10Gi. Block volumes cannot shrink. Default: "
+       "unchanged.",
+       .min = 1);
 OPTION(new_node, node, STRING, "node", "NODE",
-       .help = "Node for the new volumes. Default: the node of each pod, if possible.");
+       "Node for the new volumes. Default: the node of each pod, if possible.");
 OPTION(new_access_mode, new_access_mode, CHOICE, "access-mode",
        "unchanged|ReadWriteOnce|ReadWriteMany|ReadWriteOncePod",
-       .help = "Access mode of the new volumes. Default: unchanged.");
+       "Access mode of the new volumes. Default: unchanged.");
 OPTION(backup_bucket, url, STRING, "to", "URL",
-       .help = "Back up to s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX. This creates "
-               "a schedule that runs only on request. Default: use an "
-               "existing schedule.");
+       "Back up to s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX. This creates a "
+       "schedule that runs only on request. Default: use an existing schedule.");
 OPTION(related, include, LIST, "include", "KINDS",
-       .help =
-           "Also back up these objects: a comma-separated list of Services, ServiceAccounts, "
-           "ConfigMaps, Secrets (requires --key-secret) and Schedule. Default for a new "
-           "schedule: all except Schedule, and Secrets only with --key-secret.");
-OPTION(unrelated, exclude, LIST, "exclude", "KINDS",
-       .help = "Do not back up these kinds of objects.");
+       "Also back up these objects: a comma-separated list of Services, ServiceAccounts, "
+       "ConfigMaps, Secrets (requires --key-secret) and Schedule. Default for a new "
+       "schedule: all except Schedule, and Secrets only with --key-secret.");
+OPTION(unrelated, exclude, LIST, "exclude", "KINDS", "Do not back up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
-       .help = "Stop the pods or the VM that use the PVCs, copy the volumes locally, and let "
-               "them start again. Required for storage without CSI snapshots, such as "
-               "local-path.");
-OPTION(rolling, rolling, CHOICE, "rolling", "unchanged|true|false", .implied = "true",
-       .help = "With --stop: stop one replica at a time, within its PodDisruptionBudget. The "
-               "volumes are then captured at different times. A schedule keeps this setting "
-               "until you specify --rolling=false. Default: all replicas stop together.");
-OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION", .min = 1,
-       .max = 86400,
-       .help = "With --stop: give up if a pod has been stopped for this long. Default: 30m.");
+       "Stop the pods or the VM that use the PVCs, copy the volumes locally, and let them "
+       "start again. Required for storage without CSI snapshots, such as local-path.");
+OPTION(rolling, rolling, CHOICE, "rolling", "unchanged|true|false",
+       "With --stop: stop one replica at a time, within its PodDisruptionBudget. The volumes "
+       "are then captured at different times. A schedule keeps this setting until you "
+       "specify --rolling=false. Default: all replicas stop together.",
+       .implied = "true");
+OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION",
+       "With --stop: give up if a pod has been stopped for this long. Default: 30m.", .min = 1,
+       .max = 86400);
 OPTION(copy_class, storage_class, STRING, "storage-class", "CLASS",
-       .help = "With --stop: StorageClass of the copies. Default: that of each PVC.");
+       "With --stop: StorageClass of the copies. Default: that of each PVC.");
 OPTION(accept_loss, accepted_losses, LIST, "accept-loss", "NAMES",
-       .help = "Accept these losses, such as LiveFiles. The message that reports a loss "
-               "contains its name. A schedule keeps accepting them until you specify none.");
-OPTION(yes, yes, FLAG, "yes", NULL, .letter = 'y',
-       .help = "Do not ask before a change that deletes backups or snapshots.");
+       "Accept these losses, such as LiveFiles. The message that reports a loss contains its "
+       "name. A schedule keeps accepting them until you specify none.");
+SHARED_OPTION(cli_option_yes, yes, FLAG, "yes", NULL,
+              "Do not ask before a change that deletes backups or snapshots.", .letter = 'y');
 OPTION(again, again, FLAG, "again", NULL,
-       .help = "Restore a snapshot or backup that was already restored to these PVCs. This "
-               "discards what was written since.");
-OPTION(
-    backup_again, again, FLAG, "again", NULL,
-    .help =
-        "Take a new backup even if a requested one is unfinished. Default: wait for that one.");
+       "Restore a snapshot or backup that was already restored to these PVCs. This discards "
+       "what was written since.");
+OPTION(backup_again, again, FLAG, "again", NULL,
+       "Take a new backup even if a requested one is unfinished. Default: wait for that one.");
 OPTION(allow_mixed, allow_mixed, FLAG, "allow-mixed", NULL,
-       .help = "Let the workload start although its PVCs contain data of different ages.");
+       "Let the workload start although its PVCs contain data of different ages.");
 OPTION(release, release, FLAG, "release", NULL,
-       .help = "Remove the hold, so that the retention rules apply again.");
+       "Remove the hold, so that the retention rules apply again.");
 
 /* Options of decant doctor. */
-OPTION(system_ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
-       .help = "Namespace of Decant. Default: detected. Without access to it, your own "
-               "namespace is checked instead.");
-OPTION(
-    volumes_ns, volumes_ns, STRING, "volumes-namespace", "NAMESPACE",
-    .help = "Namespace of Decant's temporary PVCs. Default: as configured in the controller.");
-OPTION(doctor_patience, stall_timeout_s, U64, "patience", "SECONDS", .max = YEAR_S,
-       .help = "Report PVCs that have been waiting for longer than this. With --storage-class, "
-               "the timeout of each step. Default: 300.");
+OPTION(system_ns, ns, STRING, "namespace", "NAMESPACE",
+       "Namespace of Decant. Default: detected. Without access to it, your own namespace is "
+       "checked instead.",
+       .letter = 'n');
+OPTION(volumes_ns, volumes_ns, STRING, "volumes-namespace", "NAMESPACE",
+       "Namespace of Decant's temporary PVCs. Default: as configured in the controller.");
+OPTION(doctor_patience, stall_timeout_s, U64, "patience", "SECONDS",
+       "Report PVCs that have been waiting for longer than this. With --storage-class, the "
+       "timeout of each step. Default: 300.",
+       .max = YEAR_S);
 OPTION(tested_class, storage_class, STRING, "storage-class", "CLASS",
-       .help = "Test this StorageClass instead: populate, clone, snapshot and export volumes, "
-               "and read them back in pods. Takes a few minutes, and requires an "
-               "administrator's permissions.");
-OPTION(tested_size, size, SIZE, "size", "SIZE", .min = 32 * DC_MIB, .max = 1024 * DC_GIB,
-       .help = "With --storage-class: size of the volumes. Default: 1Gi.");
+       "Test this StorageClass instead: populate, clone, snapshot and export volumes, and "
+       "read them back in pods. Takes a few minutes, and requires an administrator's "
+       "permissions.");
+OPTION(tested_size, size, SIZE, "size", "SIZE",
+       "With --storage-class: size of the volumes. Default: 1Gi.", .min = 32 * DC_MIB,
+       .max = 1024 * DC_GIB);
 OPTION(test_ns, test_ns, STRING, "proof-namespace", "NAMESPACE",
-       .help = "With --storage-class: an existing namespace for the PVCs and pods, such as one "
-               "with the Secrets that the StorageClass needs. Default: a new one.");
+       "With --storage-class: an existing namespace for the PVCs and pods, such as one with "
+       "the Secrets that the StorageClass needs. Default: a new one.");
 OPTION(record, record, FLAG, "record", NULL,
-       .help =
-           "With --storage-class: annotate the StorageClass with what the test measures, so "
-           "that Decant can rely on it.");
-OPTION(support_bundle, file, STRING, "support-bundle", "FILE", .alias = "bundle",
-       .help = "Also write a .tar.gz file for a bug report, with the findings, versions, and "
-               "Decant's objects, events and logs. Secrets are left out, and credentials are "
-               "redacted. Alias: --bundle.");
+       "With --storage-class: annotate the StorageClass with what the test measures, so that "
+       "Decant can rely on it.");
+OPTION(support_bundle, file, STRING, "support-bundle", "FILE",
+       "Also write a .tar.gz file for a bug report, with the findings, versions, and "
+       "Decant's objects, events and logs. Secrets are left out, and credentials are "
+       "redacted. Alias: --bundle.",
+       .alias = "bundle");
 
 /* Options for new PVCs. */
-OPTION(to_claim, claim, STRING, "to", "PVC", .required = true,
-       .help = "PVC to populate. It is created if it does not exist.");
-OPTION(size, size, SIZE, "size", "SIZE", .min = 1,
-       .help = "Size of the new PVC, such as 10Gi. Default: the size of the source PVC, or "
-               "what the data needs, rounded up to whole GiB.");
+OPTION(to_claim, claim, STRING, "to", "PVC",
+       "PVC to populate. It is created if it does not exist.", .required = true);
+OPTION(size, size, SIZE, "size", "SIZE",
+       "Size of the new PVC, such as 10Gi. Default: the size of the source PVC, or what the "
+       "data needs, rounded up to whole GiB.",
+       .min = 1);
 OPTION(storage_class, storage_class, STRING, "storage-class", "CLASS",
-       .help = "StorageClass of the new PVCs. Default: that of the source volume, or else the "
-               "cluster's default.");
+       "StorageClass of the new PVCs. Default: that of the source volume, or else the "
+       "cluster's default.");
 OPTION(volume_mode, volume_mode, CHOICE, "volume-mode", "auto|block|filesystem",
-       .help = "volumeMode of the new PVC. auto selects filesystem for files and for storage "
-               "without CSI, and block for disk images. Default: auto.");
+       "volumeMode of the new PVC. auto selects filesystem for files and for storage without "
+       "CSI, and block for disk images. Default: auto.");
 OPTION(access_mode, access_mode, CHOICE, "access-mode",
        "ReadWriteOnce|ReadWriteMany|ReadOnlyMany|ReadWriteOncePod",
-       .help = "Access mode of the new PVC. Default: ReadWriteOnce.");
+       "Access mode of the new PVC. Default: ReadWriteOnce.");
 OPTION(wait_for_consumer, waits_for_consumer, FLAG, "wait-for-consumer", NULL,
-       .help = "With a WaitForFirstConsumer StorageClass, create the volume only when a pod "
-               "uses the PVC, on that pod's node. Default: start immediately.");
-OPTION(
-    source_ns, source_ns, STRING, "source-namespace", "NAMESPACE",
-    .help =
-        "Namespace of the source, which needs a ReferenceGrant. Default: that of the new PVC.");
+       "With a WaitForFirstConsumer StorageClass, create the volume only when a pod uses the "
+       "PVC, on that pod's node. Default: start immediately.");
+OPTION(source_ns, source_ns, STRING, "source-namespace", "NAMESPACE",
+       "Namespace of the source, which needs a ReferenceGrant. Default: that of the new PVC.");
 OPTION(checksum, checksum, STRING, "checksum", "ALG:HEX",
-       .help = "Expected checksum of the image or archive, with md5, sha1, sha256 or sha512.");
+       "Expected checksum of the image or archive, with md5, sha1, sha256 or sha512.");
 OPTION(checksum_file, checksum_file, STRING, "checksum-file", "PATH",
-       .help = "File on the same server that lists the checksum, such as SHA256SUMS or "
-               "../SHA256SUMS.");
+       "File on the same server that lists the checksum, such as SHA256SUMS or ../SHA256SUMS.");
 OPTION(trust_system_cas, trust_system_cas, FLAG, "trust-system-cas", NULL,
-       .help = "Trust the system's CAs in addition to those in --ca-config-map.");
+       "Trust the system's CAs in addition to those in --ca-config-map.");
 OPTION(disk, disk, STRING, "disk", "NAME",
-       .help = "Disk to import from an archive or container image that contains several.");
+       "Disk to import from an archive or container image that contains several.");
 OPTION(owner, owner, STRING, "owner", "UID[:GID]",
-       .help = "Numeric owner of the files and of the volume's root directory. Default: as in "
-               "the archive or directory, otherwise root.");
-OPTION(
-    include, include, LIST, "include", "PATTERN",
-    .help =
-        "Copy only the files whose path matches, such as '*.json' or docs/. May be repeated.");
+       "Numeric owner of the files and of the volume's root directory. Default: as in the "
+       "archive or directory, otherwise root.");
+OPTION(include, include, LIST, "include", "PATTERN",
+       "Copy only the files whose path matches, such as '*.json' or docs/. May be repeated.");
 OPTION(exclude, exclude, LIST, "exclude", "PATTERN",
-       .help = "Skip the files whose path matches. May be repeated.");
+       "Skip the files whose path matches. May be repeated.");
 OPTION(content, content, CHOICE, "content", "auto|image|archive|files",
-       .help = "What the source is: a disk image, a tar or zip archive to extract, or files to "
-               "copy unchanged. Default: auto.");
+       "What the source is: a disk image, a tar or zip archive to extract, or files to copy "
+       "unchanged. Default: auto.");
 OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
-       .help = "With --content archive: also create device nodes. Default: reject an "
-               "archive that contains any.");
+       "With --content archive: also create device nodes. Default: reject an archive that "
+       "contains any.");
 
 /* Options for transfers through the gateway. */
 OPTION(file_name, file_name, STRING, "file-name", "NAME",
-       .help = "Store the file or standard input unchanged, as a file with this name.");
+       "Store the file or standard input unchanged, as a file with this name.");
 OPTION(gateway_url, url, STRING, "url", "URL",
-       .help = "URL of decant-gateway, such as https://upload.example.org. Default: the URL in "
-               "the Upload, or a port-forward if that cannot be reached.");
+       "URL of decant-gateway, such as https://upload.example.org. Default: the URL in the "
+       "Upload, or a port-forward if that cannot be reached.");
 OPTION(upload_checksum, checksum, STRING, "checksum", "ALG[:HEX]",
-       .help = "Compute the checksum of the file before sending it, with md5, sha1, sha256 or "
-               "sha512. The PVC is bound only if the received data matches. With :HEX, send "
-               "the file only if it matches. Default: no checksum.");
+       "Compute the checksum of the file before sending it, with md5, sha1, sha256 or "
+       "sha512. The PVC is bound only if the received data matches. With :HEX, send the file "
+       "only if it matches. Default: no checksum.");
 OPTION(from_snapshot, from_snapshot, FLAG, "snapshot", NULL,
-       .help = "Download a temporary clone, so that pods can keep using the PVC. The data is "
-               "as after a power failure. Requires CSI snapshots.");
+       "Download a temporary clone, so that pods can keep using the PVC. The data is as "
+       "after a power failure. Requires CSI snapshots.");
 OPTION(forward, forward, FLAG, "forward", NULL,
-       .help = "Connect to the gateway through `kubectl port-forward`. Requires permission to "
-               "forward ports to it.");
+       "Connect to the gateway through `kubectl port-forward`. Requires permission to "
+       "forward ports to it.");
 OPTION(gateway_ns, gateway_ns, STRING, "gateway-namespace", "NAMESPACE",
-       .help = "Namespace of the gateway. Default: detected.");
+       "Namespace of the gateway. Default: detected.");
 OPTION(ca_file, ca_file, STRING, "ca-file", "FILE",
-       .help = "PEM file with the CA certificate of the gateway. Default: the CA that the "
-               "cluster reports, else the system's CAs.");
+       "PEM file with the CA certificate of the gateway. Default: the CA that the cluster "
+       "reports, else the system's CAs.");
 OPTION(insecure, insecure, FLAG, "insecure", NULL,
-       .help = "Do not verify the gateway's certificate. Others on the network can then read "
-               "and change the data and the token.");
-OPTION(patience, stall_timeout_s, U64, "patience", "SECONDS", .min = 1, .max = YEAR_S,
-       .help = "Give up if there is no progress for this time, while waiting for the PVC or "
-               "after a broken connection. Default: 300.");
+       "Do not verify the gateway's certificate. Others on the network can then read and "
+       "change the data and the token.");
+OPTION(patience, stall_timeout_s, U64, "patience", "SECONDS",
+       "Give up if there is no progress for this time, while waiting for the PVC or after a "
+       "broken connection. Default: 300.",
+       .min = 1, .max = YEAR_S);
 OPTION(progress, progress, CHOICE, "progress", "auto|bar|json|none",
-       .help = "Progress on standard error: a bar, one JSON object per second, or nothing. "
-               "auto shows a bar on a terminal. Default: auto.");
-OPTION(to_file, file, STRING, "to", "FILE", .required = true,
-       .help = "File to create, or - for standard output. Until it is complete and verified, "
-               "its name ends in .part.");
+       "Progress on standard error: a bar, one JSON object per second, or nothing. auto "
+       "shows a bar on a terminal. Default: auto.");
+OPTION(to_file, file, STRING, "to", "FILE",
+       "File to create, or - for standard output. Until it is complete and verified, its "
+       "name ends in .part.",
+       .required = true);
 OPTION(format, format, CHOICE, "format",
        "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst|manifests",
-       .help = "Format of the file. qcow2 omits a disk's zeros, gzip and zstd compress it, and "
-               "tar is for volumes that contain files. manifests writes YAML that imports the "
-               "PVC on another cluster, until the VolumeExport expires. auto selects by the "
-               "file extension, or else raw or tar. Default: auto.");
+       "Format of the file. qcow2 omits a disk's zeros, gzip and zstd compress it, and tar "
+       "is for volumes that contain files. manifests writes YAML that imports the PVC on "
+       "another cluster, until the VolumeExport expires. auto selects by the file extension, "
+       "or else raw or tar. Default: auto.");
 
 /* --- Commands --- */
 
-#define CLUSTER &kubeconfig, &context, &output
-#define WAITING &no_wait, &watch, &timeout
+#define NAMESPACED &cli_option_namespace, CLUSTER
+#define CLUSTER    &cli_option_kubeconfig, &cli_option_context, &output
+#define WAITING    &cli_option_no_wait, &watch, &cli_option_timeout
 #define NEW_PVC \
     &to_claim, &size, &storage_class, &volume_mode, &access_mode, &wait_for_consumer, &dry_run
 #define CONTENT  &content, &owner, &include, &exclude, &device_nodes
-#define STARTING &no_wait, &watch_anyway, &timeout
-#define GATEWAY  &forward, &gateway_ns, &ca_file, &insecure, &patience, &timeout, &progress
+#define STARTING &cli_option_no_wait, &cli_option_watch_anyway, &cli_option_timeout
+#define GATEWAY \
+    &forward, &gateway_ns, &ca_file, &insecure, &patience, &cli_option_timeout, &progress
 #define WORD(field, text, ...) \
     .offset = offsetof(struct cli_settings, field), .word = {.name = text, __VA_ARGS__}
 #define SNAPSHOT_SOURCE                                                                \
@@ -370,7 +362,7 @@ static const struct command {
     enum copy_exit (*run)(const struct cli_settings *s);
     size_t offset; /* Offset of the positional argument in struct cli_settings. */
     struct dc_positional_arg word;
-    const struct option *options[CLI_OPTS_MAX - 1];
+    const struct dc_opt *options[CLI_OPTS_MAX - 1];
 } commands[] = {
     {"decant import", "Populate a new PVC from a URL.", cli_import,
      WORD(url, "URL",
@@ -378,107 +370,86 @@ static const struct command {
               "Source: an http://, https://, s3://, gs://, docker://, hf://, nbd:// or nbds:// "
               "URL. For an S3 store other than Amazon's, use s3+https://ENDPOINT/BUCKET/KEY."),
      .options = {NEW_PVC, CONTENT, &disk, &checksum, &checksum_file, &secret, &ca_config_map,
-                 &trust_system_cas, STARTING, &ns, CLUSTER}},
+                 &trust_system_cas, STARTING, NAMESPACED}},
     {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
      WORD(object, "PVC",
           .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. To move a PVC under its "
                   "own name, use `decant move`."),
-     .options = {NEW_PVC, &source_ns, &accept_loss, STARTING, &ns, CLUSTER}},
+     .options = {NEW_PVC, &source_ns, &accept_loss, STARTING, NAMESPACED}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,
      WORD(file, "FILE",
           .help = "Disk image, block device, archive, directory or ordinary file; or - for "
                   "standard input, which is buffered in $TMPDIR."),
-     .options = {NEW_PVC, CONTENT, &file_name, &upload_checksum, &gateway_url, GATEWAY, &ns,
-                 CLUSTER}},
+     .options = {NEW_PVC, CONTENT, &file_name, &upload_checksum, &gateway_url, GATEWAY,
+                 NAMESPACED}},
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
           .help = "PVC to download. Unless a VolumeExport with this name serves it, a "
                   "temporary one is created."),
-     .options = {&to_file, &format, &from_snapshot, GATEWAY, &ns, CLUSTER}},
+     .options = {&to_file, &format, &from_snapshot, GATEWAY, NAMESPACED}},
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
      WORD(
          claim, "PVC", .optional = true,
          .help =
              "Show only this PVC, workloadsnapshot/NAME, workloadrestore/NAME or backup/NAME."),
-     .options = {&ns, &all_namespaces, &follow, &timeout, CLUSTER}},
+     .options = {&cli_option_namespace, &all_namespaces, &follow, &cli_option_timeout,
+                 CLUSTER}},
     {"decant retry", "Retry a PVC that failed to populate.", cli_retry,
-     WORD(claim, "PVC", .help = "PVC to retry."), .options = {STARTING, &ns, CLUSTER}},
+     WORD(claim, "PVC", .help = "PVC to retry."), .options = {STARTING, NAMESPACED}},
     {"decant protection",
      "List every PVC with its last backup and its last restore test (drill).", cli_protection,
-     .options = {&ns, &all_namespaces, CLUSTER}},
+     .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant cache", "Show the cached and pre-provisioned volumes of Imports.", cli_cache,
-     .options = {&ns, &all_namespaces, CLUSTER}},
+     .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,
-     .options = {&ns, &all_namespaces, CLUSTER}},
+     .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot,
      SNAPSHOT_SOURCE,
-     .options = {STOPPING, &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
+     .options = {STOPPING, &accept_loss, &name, &dry_run, WAITING, NAMESPACED}},
     {"decant snapshots", "Show workload snapshots, and whether they can be restored.",
-     cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
+     cli_snapshots, .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant restore", "Restore a workload and its volumes from a snapshot or backup.",
      cli_restore,
      WORD(object, "SNAPSHOT",
           .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
                   "selects the backup."),
      .options = {&to_workload, &claims, &stop, &restored_class, &undo, &again, &allow_mixed,
-                 &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
+                 &accept_loss, &name, &dry_run, WAITING, NAMESPACED}},
     {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
      cli_move,
      WORD(object, "TYPE/NAME",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME or vm/NAME."),
      .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop_to_move,
-                 &accept_loss, &name, &dry_run, WAITING, &ns, CLUSTER}},
+                 &accept_loss, &name, &dry_run, WAITING, NAMESPACED}},
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
-     .options = {&stop, &again, &allow_mixed, &accept_loss, &name, &dry_run, WAITING, &ns,
-                 CLUSTER}},
+     .options = {&stop, &again, &allow_mixed, &accept_loss, &name, &dry_run, WAITING,
+                 NAMESPACED}},
     {"decant schedule", "Set up, change or remove scheduled backups.", cli_schedule,
      WORD(object, "KIND/NAME",
           .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
                   "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
                   "name."),
-     .options = {&cron,        &time_zone, &to_bucket, &secret,  &ca_config_map,
-                 &key_secret,  &keep,      &yes,       &related, &unrelated,
-                 &accept_loss, STOPPING,   &suspend,   &resume,  &remove_schedule,
-                 &name,        &dry_run,   STARTING,   &ns,      CLUSTER}},
+     .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
+                 &cli_option_yes, &related, &unrelated, &accept_loss, STOPPING, &suspend,
+                 &resume, &remove_schedule, &name, &dry_run, STARTING, NAMESPACED}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "
                   "namespace/NAME for all PVCs, or the name of a schedule."),
-     .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &yes, &related,
-                 &unrelated, &backup_again, &accept_loss, STOPPING, &name, &dry_run, WAITING,
-                 &ns, CLUSTER}},
+     .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &cli_option_yes,
+                 &related, &unrelated, &backup_again, &accept_loss, STOPPING, &name, &dry_run,
+                 WAITING, NAMESPACED}},
     {"decant hold", "Keep one snapshot or backup beyond its retention.", cli_hold,
      WORD(object, "TYPE/NAME",
           .help = "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains "
                   "it. A plain NAME is the backup if there is one."),
-     .options = {&release, STARTING, &ns, CLUSTER}},
+     .options = {&release, STARTING, NAMESPACED}},
     {"decant doctor", "Check the installation, and show how to fix problems.", cli_doctor,
      .options = {&system_ns, &volumes_ns, &doctor_patience, &tested_class, &tested_size,
                  &test_ns, &record, &support_bundle, &forward, &ca_file, CLUSTER}},
 };
 static_assert(DC_LEN(commands) == CLI_COMMANDS, "CLI_COMMANDS is the length of the table");
-
-static struct dc_opt bind_option(const struct option *o, struct cli_settings *s)
-{
-    struct dc_opt bound = o->opt;
-
-    bound.value = (char *)s + o->offset;
-    return bound;
-}
-
-struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s)
-{
-    static const struct option *const shared[] = {[CLI_OPTION_KUBECONFIG] = &kubeconfig,
-                                                  [CLI_OPTION_CONTEXT] = &context,
-                                                  [CLI_OPTION_NAMESPACE] = &ns,
-                                                  [CLI_OPTION_NO_WAIT] = &no_wait,
-                                                  [CLI_OPTION_WATCH] = &watch_anyway,
-                                                  [CLI_OPTION_TIMEOUT] = &timeout,
-                                                  [CLI_OPTION_YES] = &yes};
-
-    return bind_option(shared[which], s);
-}
 
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 {
@@ -488,7 +459,7 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
         const struct command *c = &commands[i];
 
         for (size_t k = 0; k < DC_LEN(c->options) && c->options[k]; k++)
-            t->opts[i][k] = bind_option(c->options[k], s);
+            t->opts[i][k] = dc_opt_bind(c->options[k], s);
         t->words[i][0] = c->word;
         t->words[i][0].value = (void *)((char *)s + c->offset);
         t->commands[i] = (struct dc_program){.name = c->name,

@@ -84,20 +84,9 @@ enum cli_content {
 };
 enum cli_dry_run { CLI_DRY_RUN_NONE, CLI_DRY_RUN_CLIENT, CLI_DRY_RUN_SERVER };
 
-/*
- * Options shared with decant backups. cli_shared_option() returns one that stores its value in
- * *s.
- */
-enum cli_shared_option {
-    CLI_OPTION_KUBECONFIG,
-    CLI_OPTION_CONTEXT,
-    CLI_OPTION_NAMESPACE,
-    CLI_OPTION_NO_WAIT,
-    CLI_OPTION_WATCH, /* Accepted, but has no effect: the command waits anyway. */
-    CLI_OPTION_TIMEOUT,
-    CLI_OPTION_YES
-};
-struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);
+/* Options shared with decant backups. Their values are in struct cli_settings. */
+extern const struct dc_opt cli_option_kubeconfig, cli_option_context, cli_option_namespace,
+    cli_option_no_wait, cli_option_watch_anyway, cli_option_timeout, cli_option_yes;
 
 #define CLI_OPTS_MAX 32
 #define CLI_COMMANDS 18

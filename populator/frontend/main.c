@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/num.h"
 #include "base/program/built_features.h"
 #include "base/program/opts.h"
 #include "base/program/startup.h"
@@ -24,114 +25,59 @@ struct gateway_settings {
     const char *log_level;
 };
 
-#define OPTIONS 16
+#define OPTION(...) DC_OPTION(struct gateway_settings, __VA_ARGS__)
 
-static struct dc_opt *add_connection_options(struct dc_opt *o, struct gateway_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "listen",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.listen,
-        .arg = "ADDR:PORT",
-        .help =
-            "Address on which clients reach the gateway with HTTPS. Default: 0.0.0.0:8443."};
-    *o++ = (struct dc_opt){
-        .name = "api-listen",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.api_listen,
-        .arg = "ADDR:PORT",
-        .help =
-            "Address on which the API server reaches the gateway for virtctl "
-            "image-upload, with the certificate in the last --cert-dir. With it, the gateway "
-            "obeys tlsSecurityProfile of the CDIConfig. Default: not served."};
-    *o++ = (struct dc_opt){
-        .name = "cert-dir",
-        .kind = DC_OPT_LIST,
-        .value = &s->gw.certs,
-        .arg = "DIR",
-        .required = true,
-        .help = "Directory with tls.crt and tls.key, the certificate that clients see, read "
-                "again when it changes. May be repeated: the first directory that has both "
-                "files is used."};
-    *o++ = (struct dc_opt){
-        .name = "tls-dir",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.tls_dir,
-        .arg = "DIR",
-        .required = true,
-        .help = "Directory with ca.crt, tls.crt and tls.key, for the calls to the agents and "
-                "to verify upload tokens."};
-    *o++ = (struct dc_opt){
-        .name = "agent",
-        .kind = DC_OPT_LIST,
-        .value = &s->gw.agents,
-        .arg = "HOST:PORT",
-        .required = true,
-        .help = "Address of the agents: the name of a headless Service, resolved for each "
-                "upload. May be repeated."};
-    *o++ = (struct dc_opt){
-        .name = "workers",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.workers,
-        .arg = "HOST:PORT",
-        .help = "Address of the worker pods: the name of their headless Service. Without it, "
-                "uploads to volumes that are populated by worker pods fail. Default: none."};
-    return o;
-}
-
-static struct dc_opt *add_service_options(struct dc_opt *o, struct gateway_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "http",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->gw.http,
-                           .arg = "ADDR:PORT",
-                           .help =
-                               "Address for /metrics, /healthz and /readyz. Plain HTTP without "
-                               "authentication. Default: not served."};
-    *o++ = (struct dc_opt){
-        .name = "kubeconfig",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.kubeconfig,
-        .arg = "FILE",
-        .help = "How to connect to the API server, which verifies Kubernetes tokens. Default: "
-                "$KUBECONFIG, else ~/.kube/config, else the pod's service account."};
-    *o++ = (struct dc_opt){
-        .name = "no-reviews",
-        .kind = DC_OPT_FLAG,
-        .value = &s->gw.no_reviews,
-        .help = "Accept only upload tokens of decant-controller, not Kubernetes tokens. No "
-                "API server is needed then. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "allow-origin",
-        .kind = DC_OPT_STRING,
-        .value = &s->gw.allow_origin,
-        .arg = "ORIGIN",
-        .help = "Origin of web pages that may upload from a browser, or * for any. Default: "
-                "none, and any for the paths of virtctl."};
-    *o++ = (struct dc_opt){
-        .name = "requests",
-        .kind = DC_OPT_U64,
-        .value = &s->gw.requests,
-        .arg = "N",
-        .min = 2,
-        .max = 1000,
-        .help = "Requests served at the same time; further ones wait. Each needs about 3 MiB "
-                "while it sends data. Default: 100."};
-    *o++ = (struct dc_opt){.name = "log-level",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->log_level,
-                           .arg = "LEVEL",
-                           .help = "debug, info, warn or error. Default: info."};
-    return o;
-}
+static const struct dc_opt options[] = {
+    OPTION(gw.listen, STRING, "listen", "ADDR:PORT",
+           "Address on which clients reach the gateway with HTTPS. Default: 0.0.0.0:8443."),
+    OPTION(gw.api_listen, STRING, "api-listen", "ADDR:PORT",
+           "Address on which the API server reaches the gateway for virtctl image-upload, "
+           "with the certificate in the last --cert-dir. With it, the gateway obeys "
+           "tlsSecurityProfile of the CDIConfig. Default: not served."),
+    OPTION(gw.certs, LIST, "cert-dir", "DIR",
+           "Directory with tls.crt and tls.key, the certificate that clients see, read again "
+           "when it changes. May be repeated: the first directory that has both files is "
+           "used.",
+           .required = true),
+    OPTION(gw.tls_dir, STRING, "tls-dir", "DIR",
+           "Directory with ca.crt, tls.crt and tls.key, for the calls to the agents and to "
+           "verify upload tokens.",
+           .required = true),
+    OPTION(gw.agents, LIST, "agent", "HOST:PORT",
+           "Address of the agents: the name of a headless Service, resolved for each upload. "
+           "May be repeated.",
+           .required = true),
+    OPTION(gw.workers, STRING, "workers", "HOST:PORT",
+           "Address of the worker pods: the name of their headless Service. Without it, "
+           "uploads to volumes that are populated by worker pods fail. Default: none."),
+    OPTION(gw.http, STRING, "http", "ADDR:PORT",
+           "Address for /metrics, /healthz and /readyz. Plain HTTP without authentication. "
+           "Default: not served."),
+    OPTION(gw.kubeconfig, STRING, "kubeconfig", "FILE",
+           "How to connect to the API server, which verifies Kubernetes tokens. Default: "
+           "$KUBECONFIG, else ~/.kube/config, else the pod's service account."),
+    OPTION(gw.no_reviews, FLAG, "no-reviews", NULL,
+           "Accept only upload tokens of decant-controller, not Kubernetes tokens. No API "
+           "server is needed then. Default: off."),
+    OPTION(gw.allow_origin, STRING, "allow-origin", "ORIGIN",
+           "Origin of web pages that may upload from a browser, or * for any. Default: none, "
+           "and any for the paths of virtctl."),
+    OPTION(gw.requests, U64, "requests", "N",
+           "Requests served at the same time; further ones wait. Each needs about 3 MiB "
+           "while it sends data. Default: 100.",
+           .min = 2, .max = 1000),
+    OPTION(log_level, STRING, "log-level", "LEVEL",
+           "debug, info, warn or error. Default: info."),
+    {0},
+};
 
 static enum dc_opts_result parse_options(struct gateway_settings *s, int argc, char **argv)
 {
-    struct dc_opt opts[OPTIONS] = {0}; /* A zeroed entry ends the table. */
+    struct dc_opt opts[DC_LEN(options)] = {0};
     const struct dc_program program = {
         .name = "decant-gateway", .summary = "forwards uploads to the agents", .opts = opts};
 
-    (void)add_service_options(add_connection_options(opts, s), s);
+    dc_opts_append(opts, DC_LEN(opts), options, s);
     return dc_opts_parse(&program, argc, argv);
 }
 

@@ -11,6 +11,28 @@
 #include "base/num.h"
 #include "base/program/built_features.h"
 
+struct dc_opt dc_opt_bind(const struct dc_opt *option, void *settings)
+{
+    struct dc_opt bound = *option;
+
+    bound.value = (char *)settings + option->offset;
+    return bound;
+}
+
+void dc_opts_append(struct dc_opt *table, size_t capacity, const struct dc_opt *options,
+                    void *settings)
+{
+    size_t n = 0;
+
+    while (table[n].name)
+        n++;
+    for (const struct dc_opt *o = options; o->name; o++) {
+        assert(n + 1 < capacity);
+        table[n++] = dc_opt_bind(o, settings);
+    }
+    (void)capacity;
+}
+
 static const struct dc_opt *find_opt(const struct dc_program *p, const char *name, size_t len)
 {
     for (const struct dc_opt *o = p->opts; o->name; o++) {

@@ -33,6 +33,7 @@ struct dc_opt {
     char letter;      /* The short option, such as 'n' for -n, or 0. */
     enum dc_opt_kind kind;
     void *value;     /* Receives the value. Holds the default before parsing. */
+    size_t offset;   /* In a static table: the offset of the value in the settings. */
     const char *arg; /* Placeholder in --help, such as "DIR". NULL for flags. */
     bool required;
     uint64_t min, max; /* Range of a numeric option. A max of 0 means no limit. */
@@ -41,6 +42,35 @@ struct dc_opt {
     const char *implied;
     const char *alias; /* A second name that is accepted. May be NULL. */
 };
+
+/*
+ * Declares an option in a static table. Its value is `member` of the struct `settings`, and
+ * must have the type that the kind (FLAG, STRING, ...) requires. The arguments after the
+ * placeholder are the help text, and optionally further members, such as `.min = 1`.
+ */
+/* clang-format off */
+#define DC_OPTION(settings, member, kind_, name_, placeholder, ...)                   \
+    {.offset = _Generic(((settings *)0)->member,                                      \
+                        DC_OPT_TYPE_##kind_: offsetof(settings, member)),             \
+     .kind = DC_OPT_##kind_, .name = name_, .arg = placeholder, .help = __VA_ARGS__}
+/* clang-format on */
+#define DC_OPT_TYPE_FLAG     bool
+#define DC_OPT_TYPE_STRING   const char *
+#define DC_OPT_TYPE_U64      uint64_t
+#define DC_OPT_TYPE_SIZE     uint64_t
+#define DC_OPT_TYPE_LIST     struct dc_opt_list
+#define DC_OPT_TYPE_CHOICE   unsigned
+#define DC_OPT_TYPE_DURATION uint64_t
+
+/* Returns a copy of a DC_OPTION() that stores its value in `settings`. */
+struct dc_opt dc_opt_bind(const struct dc_opt *option, void *settings);
+
+/*
+ * Binds each option of a static table to `settings`, and appends it to `table`. That array has
+ * `capacity` entries, of which the unused ones are zero.
+ */
+void dc_opts_append(struct dc_opt *table, size_t capacity, const struct dc_opt *options,
+                    void *settings);
 
 /* A positional argument. Arguments are assigned in table order. */
 struct dc_positional_arg {

@@ -4,6 +4,8 @@
 
 #include <assert.h>
 
+#include "base/num.h"
+
 const struct dc_manual_section *backups_sections(void)
 {
     static const struct dc_manual_row examples[] = {
@@ -33,344 +35,188 @@ const struct dc_manual_section *backups_sections(void)
     return sections;
 }
 
-static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "user",
-        .kind = DC_OPT_STRING,
-        .value = &s->credentials.user,
-        .arg = "NAME[:PASSWORD]",
-        .help =
-            "Access key ID and secret key. Without :PASSWORD, the secret key is read from the "
-            "environment variable DECANT_PASSWORD. Default: the keys of the AWS command line."};
-    *o++ = (struct dc_opt){.name = "ca-file",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->credentials.ca_file,
-                           .arg = "FILE",
-                           .help = "PEM file with the certificate authorities to trust for the "
-                                   "bucket, instead of the system's."};
-    *o++ =
-        (struct dc_opt){.name = "insecure",
-                        .kind = DC_OPT_FLAG,
-                        .value = &s->credentials.insecure,
-                        .help = "Do not verify the certificate of the bucket's server. Others "
-                                "on the network can then read and change what it sends."};
-    *o++ = (struct dc_opt){
-        .name = "key",
-        .kind = DC_OPT_STRING,
-        .value = &s->credentials.key,
-        .arg = "FILE",
-        .help = "File with the age identities of encrypted backups. A backup that is not "
-                "encrypted is then rejected, because anyone could have written it."};
-    return o;
-}
+/* --- Options --- */
 
-static struct dc_opt *add_secret_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "secret",
-        .kind = DC_OPT_STRING,
-        .value = &s->secret,
-        .arg = "SECRET",
-        .help = "Read the bucket's credentials from this Secret, instead of --user."};
-    *o++ = (struct dc_opt){
-        .name = "ca-config-map",
-        .kind = DC_OPT_STRING,
-        .value = &s->ca_config_map,
-        .arg = "CONFIGMAP",
-        .help = "Read the CA certificate from this ConfigMap, instead of --ca-file."};
-    *o++ =
-        (struct dc_opt){.name = "key-secret",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->key_secret,
-                        .arg = "SECRET",
-                        .help = "Read the encryption key from this Secret, instead of --key."};
-    return o;
-}
+#define OPTION(id, ...) \
+    static const struct dc_opt id = DC_OPTION(struct backups_settings, __VA_ARGS__)
+static_assert(offsetof(struct backups_settings, cluster) == 0,
+              "the cli_option_* options are bound to struct backups_settings");
 
-static struct dc_opt *add_version_opts(struct dc_opt *o, struct backups_settings *s,
-                                       bool reads_manifests)
-{
-    *o++ = (struct dc_opt){
-        .name = "oldest-versions",
-        .kind = DC_OPT_FLAG,
-        .value = &s->oldest_versions,
-        .help = "In a versioned bucket, read the backups as they were first stored, "
-                "even if they were deleted or overwritten since."};
-    if (reads_manifests)
-        *o++ = (struct dc_opt){
-            .name = "manifests-version",
-            .kind = DC_OPT_STRING,
-            .value = &s->manifests_version,
-            .arg = "ID",
-            .help = "With --oldest-versions: the version of the backup's manifests to read, "
-                    "if there are several."};
-    return o;
-}
+OPTION(output, output, CHOICE, "output", "text|json|yaml",
+       "Format of standard output. Default: text.", .letter = 'o');
 
-static struct dc_opt *add_verify_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "all",
-        .kind = DC_OPT_FLAG,
-        .value = &s->all,
-        .help = "Verify all backups, or all of the schedule NAME, except for unfinished ones."};
-    return o;
-}
+/* Options for access to the bucket. */
+OPTION(user, credentials.user, STRING, "user", "NAME[:PASSWORD]",
+       "Access key ID and secret key. Without :PASSWORD, the secret key is read from the "
+       "environment variable DECANT_PASSWORD. Default: the keys of the AWS command line.");
+OPTION(ca_file, credentials.ca_file, STRING, "ca-file", "FILE",
+       "PEM file with the certificate authorities to trust for the bucket, instead of the "
+       "system's.");
+OPTION(insecure, credentials.insecure, FLAG, "insecure", NULL,
+       "Do not verify the certificate of the bucket's server. Others on the network can then "
+       "read and change what it sends.");
+OPTION(key, credentials.key, STRING, "key", "FILE",
+       "File with the age identities of encrypted backups. A backup that is not encrypted is "
+       "then rejected, because anyone could have written it.");
+OPTION(secret, secret, STRING, "secret", "SECRET",
+       "Read the bucket's credentials from this Secret, instead of --user.");
+OPTION(ca_config_map, ca_config_map, STRING, "ca-config-map", "CONFIGMAP",
+       "Read the CA certificate from this ConfigMap, instead of --ca-file.");
+OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
+       "Read the encryption key from this Secret, instead of --key.");
+OPTION(oldest_versions, oldest_versions, FLAG, "oldest-versions", NULL,
+       "In a versioned bucket, read the backups as they were first stored, even if they were "
+       "deleted or overwritten since.");
+OPTION(manifests_version, manifests_version, STRING, "manifests-version", "ID",
+       "With --oldest-versions: the version of the backup's manifests to read, if there are "
+       "several.");
 
-static struct dc_opt *add_files_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "volume",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->volume,
-                           .arg = "NAME",
-                           .help = "Name of the PVC. Default: the only volume with files."};
-    *o++ = (struct dc_opt){.name = "salvage",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->salvage,
-                           .help = "Skip damaged blocks, and report what is lost."};
-    return o;
-}
+/* Options of verify, files and extract. */
+OPTION(all, all, FLAG, "all", NULL,
+       "Verify all backups, or all of the schedule NAME, except for unfinished ones.");
+OPTION(volume, volume, STRING, "volume", "NAME",
+       "Name of the PVC. Default: the only volume with files.");
+OPTION(salvage, salvage, FLAG, "salvage", NULL,
+       "Skip damaged blocks, and report what is lost.");
+OPTION(file, file, STRING, "file", "NAME",
+       "Path of the file or directory in the volume, or / for all files. Alias: --path.",
+       .alias = "path", .required = true);
+OPTION(to, to, STRING, "to", "FILE",
+       "File or directory to create, which must not exist, or - for standard output. It "
+       "appears once the whole volume is read and verified.",
+       .required = true);
 
-static struct dc_opt *add_extract_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "file",
-        .alias = "path",
-        .kind = DC_OPT_STRING,
-        .value = &s->file,
-        .arg = "NAME",
-        .required = true,
-        .help =
-            "Path of the file or directory in the volume, or / for all files. Alias: --path."};
-    *o++ = (struct dc_opt){
-        .name = "to",
-        .kind = DC_OPT_STRING,
-        .value = &s->to,
-        .arg = "FILE",
-        .required = true,
-        .help =
-            "File or directory to create, which must not exist, or - for standard output. It "
-            "appears once the whole volume is read and verified."};
-    return add_files_opts(o, s);
-}
+/* Options of delete and prune. */
+OPTION(forget_volume, forgotten, LIST, "forget-volume", "NAME",
+       "Allow deleting the last copy of this volume. BACKUP/NAME limits this to one backup. "
+       "May be repeated.");
+OPTION(forget_key, forgotten_keys, LIST, "forget-key", "NAME",
+       "Allow deleting backups that need this key, as `decant backups list` shows it. May be "
+       "repeated.");
+OPTION(dry_run, dry_run, FLAG, "dry-run", NULL,
+       "Show what would be deleted, and why the rest is kept.");
+OPTION(keep_last, keep_last, U64, "keep-last", "N", "Keep the last N complete backups.",
+       .min = 1, .max = 1000);
+OPTION(keep_daily, keep_daily, U64, "keep-daily", "N",
+       "Keep the first complete backup of each of the last N days that have one.", .min = 1,
+       .max = 1000);
+OPTION(keep_weekly, keep_weekly, U64, "keep-weekly", "N",
+       "Like --keep-daily, for weeks. A week begins on Monday.", .min = 1, .max = 1000);
+OPTION(keep_monthly, keep_monthly, U64, "keep-monthly", "N", "Like --keep-daily, for months.",
+       .min = 1, .max = 1000);
+OPTION(keep_yearly, keep_yearly, U64, "keep-yearly", "N", "Like --keep-daily, for years.",
+       .min = 1, .max = 1000);
+OPTION(time_zone, time_zone, STRING, "time-zone", "NAME",
+       "Time zone in which these periods begin, such as Europe/Berlin. Default: that of the "
+       "latest backup's schedule, or UTC.");
+OPTION(owner, owners, LIST, "owner", "UID",
+       "Prune the backups with this owner, as `decant backups list` shows it. May be "
+       "repeated; their backups are counted together. Default: the only owner.");
+OPTION(last_copy_ttl, last_copy_ttl_s, DURATION, "last-copy-ttl", "DURATION",
+       "Allow deleting the last copy of a volume once a complete backup is this much newer, "
+       "such as 720h. Default: keep it.",
+       .min = 1, .max = INT32_MAX);
 
-static struct dc_opt *add_delete_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "forget-volume",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->forgotten,
-                           .arg = "NAME",
-                           .help = "Allow deleting the last copy of this volume. BACKUP/NAME "
-                                   "limits this to one backup. May be repeated."};
-    *o++ = (struct dc_opt){.name = "forget-key",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->forgotten_keys,
-                           .arg = "NAME",
-                           .help = "Allow deleting backups that need this key, as `decant "
-                                   "backups list` shows it. May be repeated."};
-    *o++ = (struct dc_opt){.name = "dry-run",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->dry_run,
-                           .help = "Show what would be deleted, and why the rest is kept."};
-    return o;
-}
+/* Options of recover. */
+OPTION(recovery_ns, cluster.ns, STRING, "namespace", "NAME",
+       "Namespace to recover into, which is created if it does not exist. Default: that of "
+       "the context.",
+       .letter = 'n');
+OPTION(storage_class, classes, LIST, "storage-class", "[OLD=]NAME",
+       "StorageClass for the PVCs that used OLD, or for all others. May be repeated. "
+       "Default: each PVC's original StorageClass if the cluster has it, else the cluster's "
+       "default.");
+OPTION(bucket_url, bucket_url, STRING, "bucket-url", "URL",
+       "The URL at which the cluster's nodes can reach the same backups. Default: the URL "
+       "that this command reads.");
+OPTION(recovery_secret, secret, STRING, "secret", "NAME",
+       "Secret with the credentials for the bucket. This command uses it too, if the bucket "
+       "rejects yours. Default: the name in the backup.");
+OPTION(recovery_ca_config_map, ca_config_map, STRING, "ca-config-map", "NAME",
+       "ConfigMap with the certificate authority of the bucket, or an empty name for none. "
+       "Default: the name in the backup.");
+OPTION(recovery_key_secret, key_secret, STRING, "key-secret", "NAME",
+       "Secret with the key of an encrypted backup. Default: the name in the backup.");
+OPTION(create_secrets, create_secrets, FLAG, "create-secrets", NULL,
+       "Create any missing Secrets and ConfigMap from your own credentials, key and CA file. "
+       "Anyone who may read Secrets in the namespace can then read them.");
+OPTION(recovery_salvage, salvage, FLAG, "salvage", NULL,
+       "Read all volumes first, recover those that are intact, and list the others, whose "
+       "PVCs stay Pending.");
+OPTION(keep_existing, keep_existing, FLAG, "keep-existing", NULL,
+       "Leave objects that exist with other contents unchanged, and continue. An existing "
+       "PVC or Import is still an error.");
+OPTION(print, print, FLAG, "print", NULL,
+       "Print the objects instead of creating them. No cluster is needed.");
+OPTION(patience, cluster.stall_timeout_s, U64, "patience", "SECONDS",
+       "Give up if no volume or pod makes progress for this time. Default: 600.", .min = 1,
+       .max = 365ull * 86400);
+OPTION(source_namespace, cluster.source_ns, STRING, "source-namespace", "NAMESPACE",
+       "Namespace of the VolumeExport. Default: the namespace to recover into.");
 
-static struct dc_opt *add_drill_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = cli_shared_option(CLI_OPTION_NO_WAIT, &s->cluster);
-    *o++ = cli_shared_option(CLI_OPTION_WATCH, &s->cluster);
-    *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
-    return o;
-}
+/* --- Commands --- */
 
-static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "keep-last",
-                           .kind = DC_OPT_U64,
-                           .value = &s->keep_last,
-                           .arg = "N",
-                           .min = 1,
-                           .max = 1000,
-                           .help = "Keep the last N complete backups."};
-    *o++ = (struct dc_opt){
-        .name = "keep-daily",
-        .kind = DC_OPT_U64,
-        .value = &s->keep_daily,
-        .arg = "N",
-        .min = 1,
-        .max = 1000,
-        .help = "Keep the first complete backup of each of the last N days that have one."};
-    *o++ = (struct dc_opt){.name = "keep-weekly",
-                           .kind = DC_OPT_U64,
-                           .value = &s->keep_weekly,
-                           .arg = "N",
-                           .min = 1,
-                           .max = 1000,
-                           .help = "Like --keep-daily, for weeks. A week begins on Monday."};
-    *o++ = (struct dc_opt){.name = "keep-monthly",
-                           .kind = DC_OPT_U64,
-                           .value = &s->keep_monthly,
-                           .arg = "N",
-                           .min = 1,
-                           .max = 1000,
-                           .help = "Like --keep-daily, for months."};
-    *o++ = (struct dc_opt){.name = "keep-yearly",
-                           .kind = DC_OPT_U64,
-                           .value = &s->keep_yearly,
-                           .arg = "N",
-                           .min = 1,
-                           .max = 1000,
-                           .help = "Like --keep-daily, for years."};
-    *o++ = (struct dc_opt){.name = "time-zone",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->time_zone,
-                           .arg = "NAME",
-                           .help =
-                               "Time zone in which these periods begin, such as Europe/Berlin. "
-                               "Default: that of the latest backup's schedule, or UTC."};
-    *o++ = (struct dc_opt){
-        .name = "owner",
-        .kind = DC_OPT_LIST,
-        .value = &s->owners,
-        .arg = "UID",
-        .help = "Prune the backups with this owner, as `decant backups list` shows it. May be "
-                "repeated; their backups are counted together. Default: the only owner."};
-    *o++ =
-        (struct dc_opt){.name = "last-copy-ttl",
-                        .kind = DC_OPT_DURATION,
-                        .value = &s->last_copy_ttl_s,
-                        .arg = "DURATION",
-                        .min = 1,
-                        .max = INT32_MAX,
-                        .help = "Allow deleting the last copy of a volume once a complete "
-                                "backup is this much newer, such as 720h. Default: keep it."};
-    *o++ = cli_shared_option(CLI_OPTION_YES, &s->cluster);
-    return add_delete_opts(o, s);
-}
-
-static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "namespace",
-                           .letter = 'n',
-                           .kind = DC_OPT_STRING,
-                           .value = &s->cluster.ns,
-                           .arg = "NAME",
-                           .help = "Namespace to recover into, which is created if it does not "
-                                   "exist. Default: that of the context."};
-    *o++ =
-        (struct dc_opt){.name = "storage-class",
-                        .kind = DC_OPT_LIST,
-                        .value = &s->classes,
-                        .arg = "[OLD=]NAME",
-                        .help = "StorageClass for the PVCs that used OLD, or for all others. "
-                                "May be repeated. Default: each PVC's original StorageClass if "
-                                "the cluster has it, else the cluster's default."};
-    *o++ = (struct dc_opt){.name = "bucket-url",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->bucket_url,
-                           .arg = "URL",
-                           .help = "The URL at which the cluster's nodes can reach the same "
-                                   "backups. Default: the URL that this command reads."};
-    *o++ = (struct dc_opt){
-        .name = "secret",
-        .kind = DC_OPT_STRING,
-        .value = &s->secret,
-        .arg = "NAME",
-        .help = "Secret with the credentials for the bucket. This command uses it too, if the "
-                "bucket rejects yours. Default: the name in the backup."};
-    *o++ = (struct dc_opt){.name = "ca-config-map",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->ca_config_map,
-                           .arg = "NAME",
-                           .help = "ConfigMap with the certificate authority of the bucket, or "
-                                   "an empty name for none. Default: the name in the backup."};
-    *o++ = (struct dc_opt){
-        .name = "key-secret",
-        .kind = DC_OPT_STRING,
-        .value = &s->key_secret,
-        .arg = "NAME",
-        .help = "Secret with the key of an encrypted backup. Default: the name in the backup."};
-    *o++ = (struct dc_opt){
-        .name = "create-secrets",
-        .kind = DC_OPT_FLAG,
-        .value = &s->create_secrets,
-        .help = "Create any missing Secrets and ConfigMap from your own credentials, key and "
-                "CA file. Anyone who may read Secrets in the namespace can then read them."};
-    return o;
-}
-
-static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings *s)
-{
-    o = add_rewrite_opts(o, s);
-    *o++ = (struct dc_opt){.name = "salvage",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->salvage,
-                           .help = "Read all volumes first, recover those that are intact, and "
-                                   "list the others, whose PVCs stay Pending."};
-    *o++ =
-        (struct dc_opt){.name = "keep-existing",
-                        .kind = DC_OPT_FLAG,
-                        .value = &s->keep_existing,
-                        .help = "Leave objects that exist with other contents unchanged, and "
-                                "continue. An existing PVC or Import is still an error."};
-    *o++ = (struct dc_opt){
-        .name = "print",
-        .kind = DC_OPT_FLAG,
-        .value = &s->print,
-        .help = "Print the objects instead of creating them. No cluster is needed."};
-    *o++ = cli_shared_option(CLI_OPTION_NO_WAIT, &s->cluster);
-    *o++ = cli_shared_option(CLI_OPTION_WATCH, &s->cluster);
-    *o++ = (struct dc_opt){
-        .name = "patience",
-        .kind = DC_OPT_U64,
-        .value = &s->cluster.stall_timeout_s,
-        .arg = "SECONDS",
-        .min = 1,
-        .max = 365ull * 86400,
-        .help = "Give up if no volume or pod makes progress for this time. Default: 600."};
-    *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
-    *o++ = (struct dc_opt){
-        .name = "source-namespace",
-        .kind = DC_OPT_STRING,
-        .value = &s->cluster.source_ns,
-        .arg = "NAMESPACE",
-        .help = "Namespace of the VolumeExport. Default: the namespace to recover into."};
-    return o;
-}
-
+#define BUCKET     &user, &ca_file, &insecure, &key
+#define SECRETS    &secret, &ca_config_map, &key_secret
+#define VERSIONS   &oldest_versions, &manifests_version
+#define DELETING   &forget_volume, &forget_key, &dry_run
+#define CLUSTER    &cli_option_kubeconfig, &cli_option_context, &output
+#define NAMESPACED &cli_option_namespace, CLUSTER
 #define ONE_BACKUP "Name of a backup, or of a schedule for its latest one. Default: the latest."
 
 static const struct {
     const char *name, *summary;
     const char *word, *help; /* The optional argument after the URL, and its help text. */
-    struct dc_opt *(*add_opts)(struct dc_opt *o, struct backups_settings *s);
+    const struct dc_opt *options[BACKUPS_OPTS_MAX - 1];
 } commands[BACKUPS_COMMANDS] = {
     [BACKUPS_LIST] = {"decant backups list",
-                      "Show the backups in a bucket, or all backups of a namespace.", NULL,
-                      NULL, NULL},
+                      "Show the backups in a bucket, or all backups of a namespace.",
+                      NULL,
+                      NULL,
+                      {SECRETS, BUCKET, &oldest_versions, NAMESPACED}},
     [BACKUPS_VERIFY] = {"decant backups verify",
-                        "Read all of a backup, and verify its checksums and files.", "NAME",
-                        ONE_BACKUP, add_verify_opts},
-    [BACKUPS_FILES] = {"decant backups files", "Show the files in a volume of a backup.",
-                       "NAME", ONE_BACKUP, add_files_opts},
-    [BACKUPS_EXTRACT] = {"decant backups extract", "Save a file or directory from a backup.",
-                         "NAME", ONE_BACKUP, add_extract_opts},
+                        "Read all of a backup, and verify its checksums and files.",
+                        "NAME",
+                        ONE_BACKUP,
+                        {&all, SECRETS, BUCKET, VERSIONS, NAMESPACED}},
+    [BACKUPS_FILES] = {"decant backups files",
+                       "Show the files in a volume of a backup.",
+                       "NAME",
+                       ONE_BACKUP,
+                       {&volume, &salvage, SECRETS, BUCKET, VERSIONS, NAMESPACED}},
+    [BACKUPS_EXTRACT] = {"decant backups extract",
+                         "Save a file or directory from a backup.",
+                         "NAME",
+                         ONE_BACKUP,
+                         {&file, &to, &volume, &salvage, SECRETS, BUCKET, VERSIONS,
+                          NAMESPACED}},
     [BACKUPS_DRILL] = {"decant backups drill",
                        "Test a schedule's latest backup by restoring it to temporary PVCs.",
-                       NULL, NULL, add_drill_opts},
+                       NULL,
+                       NULL,
+                       {&cli_option_no_wait, &cli_option_watch_anyway, &cli_option_timeout,
+                        NAMESPACED}},
     [BACKUPS_DELETE] = {"decant backups delete",
-                        "Delete one backup, unless it is held or still needed.", "NAME",
+                        "Delete one backup, unless it is held or still needed.",
+                        "NAME",
                         "Name of the backup, unless the first argument specifies it.",
-                        add_delete_opts},
+                        {DELETING, SECRETS, BUCKET, NAMESPACED}},
     [BACKUPS_PRUNE] = {"decant backups prune",
                        "Delete the backups that no rule keeps and no other backup needs.",
                        "SCHEDULE",
                        "Name of the schedule whose backups are pruned. Default: the only one.",
-                       add_prune_opts},
+                       {&keep_last, &keep_daily, &keep_weekly, &keep_monthly, &keep_yearly,
+                        &time_zone, &owner, &last_copy_ttl, &cli_option_yes, DELETING, SECRETS,
+                        BUCKET, NAMESPACED}},
     [BACKUPS_RECOVER] = {"decant backups recover",
-                         "Recreate a workload and its volumes from a bucket.", "NAME",
-                         ONE_BACKUP, add_recover_opts},
+                         "Recreate a workload and its volumes from a bucket.",
+                         "NAME",
+                         ONE_BACKUP,
+                         {&recovery_ns, &storage_class, &bucket_url, &recovery_secret,
+                          &recovery_ca_config_map, &recovery_key_secret, &create_secrets,
+                          &recovery_salvage, &keep_existing, &print, &cli_option_no_wait,
+                          &cli_option_watch_anyway, &patience, &cli_option_timeout,
+                          &source_namespace, BUCKET, VERSIONS, CLUSTER}},
 };
 
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
@@ -379,26 +225,8 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
     *s = (struct backups_settings){
         .cluster = {.command = "decant backups", .stall_timeout_s = 600}};
     for (size_t i = 0; i < BACKUPS_COMMANDS; i++) {
-        struct dc_opt *o =
-            commands[i].add_opts ? commands[i].add_opts(t->opts[i], s) : t->opts[i];
-
-        if (i != BACKUPS_DRILL && i != BACKUPS_RECOVER)
-            o = add_secret_opts(o, s);
-        if (i != BACKUPS_DRILL)
-            o = add_bucket_opts(o, s);
-        if (i != BACKUPS_DRILL && i != BACKUPS_DELETE && i != BACKUPS_PRUNE)
-            o = add_version_opts(o, s, i != BACKUPS_LIST);
-        if (i != BACKUPS_RECOVER)
-            *o++ = cli_shared_option(CLI_OPTION_NAMESPACE, &s->cluster);
-        *o++ = cli_shared_option(CLI_OPTION_KUBECONFIG, &s->cluster);
-        *o++ = cli_shared_option(CLI_OPTION_CONTEXT, &s->cluster);
-        *o++ = (struct dc_opt){.name = "output",
-                               .letter = 'o',
-                               .kind = DC_OPT_CHOICE,
-                               .value = &s->output,
-                               .arg = "text|json|yaml",
-                               .help = "Format of standard output. Default: text."};
-        assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
+        for (size_t k = 0; k < DC_LEN(commands[i].options) && commands[i].options[k]; k++)
+            t->opts[i][k] = dc_opt_bind(commands[i].options[k], s);
         t->words[i][0] = (struct dc_positional_arg){
             .name = "URL",
             .value = &s->url,

@@ -12,6 +12,9 @@
  * not given.
  */
 struct backups_settings {
+    /* Cluster options, for reading a VolumeExport and for `recover`. Must be first. */
+    struct cli_settings cluster;
+
     const char *url;
     const char *name;                 /* Name of a backup or a schedule. */
     struct copy_settings credentials; /* --user, --ca-file, --insecure and --key. */
@@ -31,9 +34,6 @@ struct backups_settings {
     const char *time_zone;
     struct dc_opt_list owners, forgotten, forgotten_keys;
     bool dry_run;
-
-    /* Cluster options, for reading a VolumeExport and for `recover`. */
-    struct cli_settings cluster;
 
     /* Options of `decant backups recover`. */
     struct dc_opt_list classes;

@@ -41,11 +41,8 @@ struct dc_controller {
      */
     bool releases;
 
-    /*
-     * Optional. Write up to DC_CONTROLLER_OPTIONS options starting at `next`, and return the
-     * position after the last.
-     */
-    struct dc_opt *(*add_options)(struct dc_opt *next, void *settings);
+    /* Optional. A table of DC_OPTION(), whose values are in the settings of the controller. */
+    const struct dc_opt *options;
     /* Optional. Validate what the option table cannot. The error must mention the option. */
     int (*check_options)(const void *settings, struct dc_err *err);
 
@@ -77,8 +74,6 @@ struct dc_controller {
     /* Optional. Update the gauges before a metrics scrape. */
     void (*measure)(void *context);
 };
-
-#define DC_CONTROLLER_OPTIONS 16
 
 struct dc_controller_entry {
     const struct dc_controller *controller; /* NULL terminates the list. */

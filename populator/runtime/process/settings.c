@@ -2,162 +2,94 @@
 /* runtime/process/settings.c - defines and validates the process-wide options. */
 #include "runtime/process/settings.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "decant/log.h"
 #include "runtime/features.h"
 #include "runtime/names.h"
 #include "runtime/storage/new_claim.h"
 
-/* Room for the process-wide options and those of four controllers. */
-enum { OPTIONS = 25 + 4 * DC_CONTROLLER_OPTIONS };
+#define OPTIONS_MAX 64 /* The process-wide options and those of all controllers. */
 
-static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *s)
-{
-    *o++ = (struct dc_opt){.name = "kubeconfig",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->kubeconfig,
-                           .arg = "FILE",
-                           .help = "How to connect to the API server. Default: $KUBECONFIG, "
-                                   "else the pod's service account."};
-    *o++ =
-        (struct dc_opt){.name = "namespace",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->config.ns,
-                        .arg = "NAME",
-                        .help = "Namespace of the decant-node agents. Default: decant-system."};
-    *o++ = (struct dc_opt){.name = "volumes-namespace",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->config.volumes_ns,
-                           .arg = "NAME",
-                           .help = "Namespace for temporary PVCs and worker pods. Do not give "
-                                   "users any permissions in it. Default: decant-volumes."};
-    *o++ = (struct dc_opt){.name = "instance",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->config.instance,
-                           .arg = "NAME",
-                           .help = "Name of this process in the Lease and in events. Default: "
-                                   "$POD_NAME, else the host name."};
-    *o++ = (struct dc_opt){.name = "lease-seconds",
-                           .kind = DC_OPT_U64,
-                           .value = &s->config.lease_s,
-                           .arg = "N",
-                           .min = 3,
-                           .max = 300,
-                           .help = "How long a Lease stays valid after the leader last renewed "
-                                   "it; then another controller takes over. Default: 15."};
-    *o++ = (struct dc_opt){.name = "log-level",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->log_level,
-                           .arg = "LEVEL",
-                           .help = "debug, info, warn or error. Default: info."};
-    return o;
-}
+/* The help text of --disable-controller, which lists the controllers of this build. */
+static char disable_help[512];
 
-static struct dc_opt *add_endpoint_options(struct dc_opt *o, struct dc_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "http",
-        .kind = DC_OPT_STRING,
-        .value = &s->http,
-        .arg = "ADDR:PORT",
-        .help =
-            "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9809 or "
-            "[::]:9809. Plain HTTP without authentication, and without the metrics that name "
-            "namespaces or their objects. Default: not served."};
-    *o++ = (struct dc_opt){
-        .name = "https",
-        .kind = DC_OPT_STRING,
-        .value = &s->config.https,
-        .arg = "ADDR:PORT",
-        .help =
-            "Address for the metrics that name namespaces or their objects. Clients need TLS, "
-            "and a bearer token that may get the non-resource URL /metrics. Default: not "
-            "served."};
-    *o++ = (struct dc_opt){
-        .name = "https-cert-dir",
-        .kind = DC_OPT_STRING,
-        .value = &s->config.https_cert_dir,
-        .arg = "DIR",
-        .help = "Directory with tls.crt and tls.key for --https, read again when they change. "
-                "Mount the Secret decant-metrics-tls there, which the controller creates. "
-                "Default: none."};
-    return o;
-}
+#define OPTION(...) DC_OPTION(struct dc_settings, __VA_ARGS__)
 
-static struct dc_opt *add_certificate_options(struct dc_opt *o, struct dc_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "tls-dir",
-        .kind = DC_OPT_STRING,
-        .value = &s->config.tls_dir,
-        .arg = "DIR",
-        .help = "Directory with your own ca.crt, tls.crt and tls.key for the calls to the "
-                "agents, read again when they change. Without it, the controller creates and "
-                "renews all certificates, in the Secrets decant-ca, decant-controller-tls and "
-                "decant-node-tls of --namespace. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "certificate-life",
-        .kind = DC_OPT_STRING,
-        .value = &s->certificate_life,
-        .arg = "TIME",
-        .help = "Lifetime of the certificates that the controller creates, such as 12h or 90d. "
-                "They are renewed after two thirds of it. Default: 90d."};
-    *o++ = (struct dc_opt){
-        .name = "authority-life",
-        .kind = DC_OPT_STRING,
-        .value = &s->authority_life,
-        .arg = "TIME",
-        .help = "Lifetime of the certificate authority that signs them, at least four times "
-                "--certificate-life. Default: ten times --certificate-life."};
-    return o;
-}
-
-static struct dc_opt *add_limit_options(struct dc_opt *o, struct dc_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "kept-volumes-limit",
-        .kind = DC_OPT_SIZE,
-        .value = &s->config.kept_bytes_max,
-        .arg = "SIZE",
-        .max = INT64_MAX,
-        .help = "Limit on the total size of the PVs that Decant keeps for one namespace. A "
-                "restore or move that would exceed it is refused. 0: no limit besides the "
-                "ResourceQuota. Default: the ResourceQuota, or else 5 PVs for each PVC."};
-    *o++ = (struct dc_opt){
-        .name = "allow-cluster-address",
-        .kind = DC_OPT_LIST,
-        .value = &s->config.allowed_peers,
-        .arg = "SERVICE.NAMESPACE|CIDR",
-        .help =
-            "Service or addresses that the Imports and exports of all namespaces may reach, "
-            "even if NetworkPolicies deny that to their pods. May be repeated. Default: none."};
-    return o;
-}
-
-static struct dc_opt *add_copy_options(struct dc_opt *o, struct dc_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "copy-label",
-        .kind = DC_OPT_LIST,
-        .value = &s->config.copy_labels,
-        .arg = "KEY",
-        .help = "Label to copy from a PVC to every PVC that Decant creates for it, for drivers "
-                "and policies that read labels. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "copy-annotation",
-        .kind = DC_OPT_LIST,
-        .value = &s->config.copy_annotations,
-        .arg = "KEY",
-        .help = "Annotation to copy in the same way. Those that the parameters of a "
-                "StorageClass refer to are always copied. May be repeated. Default: none."};
-    return o;
-}
+static const struct dc_opt options[] = {
+    OPTION(kubeconfig, STRING, "kubeconfig", "FILE",
+           "How to connect to the API server. Default: $KUBECONFIG, else the pod's service "
+           "account."),
+    OPTION(config.ns, STRING, "namespace", "NAME",
+           "Namespace of the decant-node agents. Default: decant-system."),
+    OPTION(config.volumes_ns, STRING, "volumes-namespace", "NAME",
+           "Namespace for temporary PVCs and worker pods. Do not give users any permissions "
+           "in it. Default: decant-volumes."),
+    OPTION(config.instance, STRING, "instance", "NAME",
+           "Name of this process in the Lease and in events. Default: $POD_NAME, else the "
+           "host name."),
+    OPTION(config.lease_s, U64, "lease-seconds", "N",
+           "How long a Lease stays valid after the leader last renewed it; then another "
+           "controller takes over. Default: 15.",
+           .min = 3, .max = 300),
+    OPTION(log_level, STRING, "log-level", "LEVEL",
+           "debug, info, warn or error. Default: info."),
+    OPTION(http, STRING, "http", "ADDR:PORT",
+           "Address for /metrics, /healthz and /readyz, such as 0.0.0.0:9809 or [::]:9809. "
+           "Plain HTTP without authentication, and without the metrics that name namespaces "
+           "or their objects. Default: not served."),
+    OPTION(config.https, STRING, "https", "ADDR:PORT",
+           "Address for the metrics that name namespaces or their objects. Clients need TLS, "
+           "and a bearer token that may get the non-resource URL /metrics. Default: not "
+           "served."),
+    OPTION(config.https_cert_dir, STRING, "https-cert-dir", "DIR",
+           "Directory with tls.crt and tls.key for --https, read again when they change. "
+           "Mount the Secret decant-metrics-tls there, which the controller creates. "
+           "Default: none."),
+    OPTION(config.tls_dir, STRING, "tls-dir", "DIR",
+           "Directory with your own ca.crt, tls.crt and tls.key for the calls to the agents, "
+           "read again when they change. Without it, the controller creates and renews all "
+           "certificates, in the Secrets decant-ca, decant-controller-tls and "
+           "decant-node-tls of --namespace. Default: none."),
+    OPTION(certificate_life, STRING, "certificate-life", "TIME",
+           "Lifetime of the certificates that the controller creates, such as 12h or 90d. "
+           "They are renewed after two thirds of it. Default: 90d."),
+    OPTION(authority_life, STRING, "authority-life", "TIME",
+           "Lifetime of the certificate authority that signs them, at least four times "
+           "--certificate-life. Default: ten times --certificate-life."),
+    OPTION(disabled, LIST, "disable-controller", "NAME", disable_help),
+    OPTION(disabled_features, LIST, "disable-feature", "NAME",
+           "Feature whose roles are not installed: protection (snapshots, restores, exports "
+           "and backups) or cdi (all of CDI's kinds). Its controllers are off, and its "
+           "objects are not read. May be repeated. Default: none."),
+    OPTION(config.release, FLAG, "release-claims", NULL,
+           "Prepare for uninstalling, then exit: stop all transfers and remove the finalizer "
+           "from PVCs that are not populated yet, so that they can be deleted without "
+           "Decant. Default: off."),
+    OPTION(config.upload_url, STRING, "upload-url", "URL",
+           "URL at which clients reach decant-gateway, such as https://upload.example.org. "
+           "Uploads cannot be used without it. Default: none."),
+    OPTION(config.copy_labels, LIST, "copy-label", "KEY",
+           "Label to copy from a PVC to every PVC that Decant creates for it, for drivers "
+           "and policies that read labels. May be repeated. Default: none."),
+    OPTION(config.copy_annotations, LIST, "copy-annotation", "KEY",
+           "Annotation to copy in the same way. Those that the parameters of a StorageClass "
+           "refer to are always copied. May be repeated. Default: none."),
+    OPTION(config.kept_bytes_max, SIZE, "kept-volumes-limit", "SIZE",
+           "Limit on the total size of the PVs that Decant keeps for one namespace. A "
+           "restore or move that would exceed it is refused. 0: no limit besides the "
+           "ResourceQuota. Default: the ResourceQuota, or else 5 PVs for each PVC.",
+           .max = INT64_MAX),
+    OPTION(config.allowed_peers, LIST, "allow-cluster-address", "SERVICE.NAMESPACE|CIDR",
+           "Service or addresses that the Imports and exports of all namespaces may reach, "
+           "even if NetworkPolicies deny that to their pods. May be repeated. Default: none."),
+    {0},
+};
 
 static int check_copied_keys(const char *option, const struct dc_opt_list *keys,
                              struct dc_err *err)
@@ -181,65 +113,24 @@ static void list_names(const struct dc_controller_entry *entries, char *ret, siz
                                 e->controller->name);
 }
 
-static struct dc_opt *add_controller_options(struct dc_opt *o, struct dc_settings *s,
-                                             const struct dc_controller_entry *entries)
-{
-    char names[NAMES_SIZE];
-
-    list_names(entries, names, sizeof names);
-    (void)snprintf(s->disable_help, sizeof s->disable_help,
-                   "Controller to switch off, one of: %s. A controller is also off while its "
-                   "CRDs are missing or belong to another project. May be repeated. "
-                   "Default: none.",
-                   names);
-    *o++ = (struct dc_opt){.name = "disable-controller",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->disabled,
-                           .arg = "NAME",
-                           .help = s->disable_help};
-    *o++ = (struct dc_opt){
-        .name = "disable-feature",
-        .kind = DC_OPT_LIST,
-        .value = &s->disabled_features,
-        .arg = "NAME",
-        .help =
-            "Feature whose roles are not installed: protection (snapshots, restores, exports "
-            "and backups) or cdi (all of CDI's kinds). Its controllers are off, and its "
-            "objects are not read. May be repeated. Default: none."};
-    *o++ =
-        (struct dc_opt){.name = "release-claims",
-                        .kind = DC_OPT_FLAG,
-                        .value = &s->config.release,
-                        .help = "Prepare for uninstalling, then exit: stop all transfers and "
-                                "remove the finalizer from PVCs that are not populated yet, so "
-                                "that they can be deleted without Decant. Default: off."};
-    *o++ = (struct dc_opt){
-        .name = "upload-url",
-        .kind = DC_OPT_STRING,
-        .value = &s->config.upload_url,
-        .arg = "URL",
-        .help =
-            "URL at which clients reach decant-gateway, such as https://upload.example.org. "
-            "Uploads cannot be used without it. Default: none."};
-    return o;
-}
-
 static enum dc_opts_result parse_options(struct dc_settings *s, const char *summary,
                                          const struct dc_controller_entry *entries, int argc,
                                          char **argv)
 {
-    struct dc_opt opts[OPTIONS + 1] = {0}, *end = opts;
+    struct dc_opt opts[OPTIONS_MAX + 1] = {0};
     const struct dc_program program = {.name = DC_CONTROLLER, .summary = summary, .opts = opts};
+    char names[NAMES_SIZE];
 
-    end = add_endpoint_options(add_general_options(end, s), s);
-    end = add_controller_options(add_certificate_options(end, s), s, entries);
-    end = add_copy_options(end, s);
-    end = add_limit_options(end, s);
-    for (const struct dc_controller_entry *e = entries; e->controller; e++) {
-        assert(end + DC_CONTROLLER_OPTIONS <= opts + OPTIONS);
-        if (e->controller->add_options)
-            end = e->controller->add_options(end, e->settings);
-    }
+    list_names(entries, names, sizeof names);
+    (void)snprintf(disable_help, sizeof disable_help,
+                   "Controller to switch off, one of: %s. A controller is also off while its "
+                   "CRDs are missing or belong to another project. May be repeated. "
+                   "Default: none.",
+                   names);
+    dc_opts_append(opts, DC_LEN(opts), options, s);
+    for (const struct dc_controller_entry *e = entries; e->controller; e++)
+        if (e->controller->options)
+            dc_opts_append(opts, DC_LEN(opts), e->controller->options, e->settings);
     return dc_opts_parse(&program, argc, argv);
 }
 

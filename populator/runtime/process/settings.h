@@ -13,7 +13,7 @@ struct dc_settings {
     struct dc_runtime_config config; /* `server` is set later, from the kubeconfig. */
     struct dc_opt_list disabled;     /* Names of disabled controllers. */
     struct dc_opt_list disabled_features;
-    char host[128], disable_help[512];
+    char host[128];
 };
 
 /*

@@ -27,35 +27,6 @@
 #define GOOGLE_STORE "https://storage.googleapis.com"
 #define NAME_BYTES   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 
-struct dc_opt *dc_token_services_options(struct dc_opt *o, struct dc_token_services *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "s3-token-service",
-        .kind = DC_OPT_LIST,
-        .value = &s->s3,
-        .arg = "[STORE=]URL",
-        .help = "Token service that issues ServiceAccounts credentials for Amazon S3, such as "
-                "https://sts.eu-west-1.amazonaws.com; or for the store STORE, such as "
-                "https://s3.example.org=https://s3.example.org. It receives their tokens. May "
-                "be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "s3-token-service-ca",
-        .kind = DC_OPT_STRING,
-        .value = &s->ca,
-        .arg = "NAME",
-        .help = "ConfigMap in --namespace with the PEM certificates to trust, instead of the "
-                "system's, for token services that are given with a STORE. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "google-identity-provider",
-        .kind = DC_OPT_STRING,
-        .value = &s->google,
-        .arg = "NAME",
-        .help = "Provider by which Google knows this cluster, so that ServiceAccounts can log "
-                "in to Google Cloud Storage: //iam.googleapis.com/projects/..., or on GKE "
-                "identitynamespace:PROJECT.svc.id.goog:CLUSTER-URL. Default: none."};
-    return o;
-}
-
 /* --- The options --- */
 
 static const char *get_service_url(const char *item)

@@ -16,8 +16,6 @@ struct dc_token_services {
     const char *ca;
     const char *google; /* Google's workload identity provider, or NULL. */
 };
-/* Appends three command-line options at `o`, and returns the next free slot. */
-struct dc_opt *dc_token_services_options(struct dc_opt *o, struct dc_token_services *s);
 int dc_token_services_check(const struct dc_token_services *s, struct dc_err *err);
 
 #define DC_AUDIENCE_SIZE 512

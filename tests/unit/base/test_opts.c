@@ -213,6 +213,31 @@ static void usage_errors_are_explained(void **state)
     }
 }
 
+static void static_tables_store_into_their_own_settings(void **state)
+{
+    static const struct dc_opt first[] = {
+        DC_OPTION(struct settings, writers, U64, "writers", "N", "threads", .max = 8),
+        DC_OPTION(struct settings, fast, FLAG, "fast", NULL, "be fast", .letter = 'f'),
+        {0},
+    };
+    static const struct dc_opt second[] = {
+        DC_OPTION(struct settings, dir, STRING, "dir", "DIR", "a directory"),
+        {0},
+    };
+    char *argv[] = {"prog", "--dir", "d", "-f", "--writers=3"};
+    struct settings a = {0}, b = {0};
+    struct dc_opt opts[4] = {0};
+    const struct dc_program program = {.name = "prog", .opts = opts};
+
+    (void)state;
+    dc_opts_append(opts, DC_LEN(opts), first, &a);
+    dc_opts_append(opts, DC_LEN(opts), second, &b);
+    assert_int_equal(dc_opts_parse(&program, DC_LEN(argv), argv), DC_OPTS_RUN);
+    assert_true(a.writers == 3 && a.fast && !a.dir);
+    assert_true(b.writers == 0 && !b.fast);
+    assert_string_equal(b.dir, "d");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +246,7 @@ int main(void)
         cmocka_unit_test(optional_argument_is_accepted_and_documented),
         cmocka_unit_test(help_shows_short_options),
         cmocka_unit_test(usage_errors_are_explained),
+        cmocka_unit_test(static_tables_store_into_their_own_settings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,15 +12,15 @@
 #include "base/num.h"
 #include "runtime/process/settings.h"
 
-static struct dc_opt *add_options(struct dc_opt *next, void *settings)
-{
-    *next++ = (struct dc_opt){.name = "own",
-                              .kind = DC_OPT_STRING,
-                              .value = settings,
-                              .arg = "WORD",
-                              .help = "Its own option. Default: none."};
-    return next;
-}
+struct own_settings {
+    const char *word;
+};
+
+static const struct dc_opt options[] = {
+    DC_OPTION(struct own_settings, word, STRING, "own", "WORD",
+              "Its own option. Default: none."),
+    {0},
+};
 
 static int check_options(const void *settings, struct dc_err *err)
 {
@@ -30,7 +30,7 @@ static int check_options(const void *settings, struct dc_err *err)
 }
 
 static const struct dc_controller one = {
-    .name = "one", .add_options = add_options, .check_options = check_options};
+    .name = "one", .options = options, .check_options = check_options};
 
 static void common_and_controller_options_are_parsed(void **state)
 {
