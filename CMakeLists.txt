@@ -6,6 +6,8 @@ file(STRINGS include/decant/decant.h version REGEX "^#define DC_VERSION_(MAJOR|M
 string(REGEX REPLACE "[^0-9;]" "" version "${version}")
 list(JOIN version . version)
 project(decant VERSION ${version} LANGUAGES C DESCRIPTION "Fills Kubernetes volumes")
+# Each minor version of libdecant has its own soname and Debian package.
+set(DECANT_SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/decant/decant.h)
 
 include(CMakeDependentOption)

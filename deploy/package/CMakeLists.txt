@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Debian packages: cpack -G DEB -B OUTDIR --config build/CPackConfig.cmake
-#   decant        the programs, with manual pages, completion for bash, units for systemd
-#   libdecant0    the engine and the agent as a library
-#   libdecant-dev what is needed to compile with it
+#   decant                the programs, with manual pages, completion for bash, units for systemd
+#   libdecantMAJOR.MINOR  the engine and the agent as a library; several versions can be installed together
+#   libdecant-dev         what is needed to compile with it
 set(servers node csi controller)
 if(DECANT_WITH_GATEWAY)
     list(APPEND servers gateway)
@@ -38,14 +38,17 @@ endif()
 # Debian policy requires these files in each package.
 string(TIMESTAMP year %Y UTC)
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
-foreach(package IN ITEMS decant libdecant0 libdecant-dev)
+set(components decant libdecant libdecant-dev)
+set(library_package libdecant${DECANT_SOVERSION})
+set(packages decant ${library_package} libdecant-dev)
+foreach(component package IN ZIP_LISTS components packages)
     set(folder ${CMAKE_CURRENT_BINARY_DIR}/${package})
     configure_file(copyright.in ${folder}/copyright @ONLY)
     configure_file(changelog.in ${folder}/changelog @ONLY)
     execute_process(COMMAND gzip -9nf ${folder}/changelog COMMAND_ERROR_IS_FATAL ANY)
     install(FILES ${folder}/copyright ${folder}/changelog.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}
-        COMPONENT ${package} EXCLUDE_FROM_ALL)
+        COMPONENT ${component} EXCLUDE_FROM_ALL)
 endforeach()
 
 set(CPACK_GENERATOR DEB)
@@ -69,7 +72,7 @@ set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/compress.cmake ${CMAKE_C
 set(CPACK_SET_DESTDIR ON) # The pkg-config and CMake files must contain the real prefix.
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
-set(CPACK_COMPONENTS_ALL decant libdecant0 libdecant-dev)
+set(CPACK_COMPONENTS_ALL ${components})
 set(CPACK_COMPONENTS_GROUPING ONE_PER_GROUP)
 set(CPACK_COMPONENTS_IGNORE_GROUPS ON)
 
@@ -79,16 +82,16 @@ set(CPACK_DEBIAN_DECANT_DESCRIPTION "Fills Kubernetes volumes, and disks without
  decant-controller and decant-node fill volumes of Kubernetes claims from
  images; decant-csi is a small CSI driver.")
 set(CPACK_DEBIAN_DECANT_PACKAGE_RECOMMENDS "ca-certificates, e2fsprogs, tzdata, xfsprogs")
-set(CPACK_DEBIAN_LIBDECANT0_PACKAGE_NAME libdecant0)
-set(CPACK_DEBIAN_LIBDECANT0_PACKAGE_SECTION libs)
-set(CPACK_DEBIAN_LIBDECANT0_DESCRIPTION "Fills volumes: Decant's engine and agent as a library
+set(CPACK_DEBIAN_LIBDECANT_PACKAGE_NAME ${library_package})
+set(CPACK_DEBIAN_LIBDECANT_PACKAGE_SECTION libs)
+set(CPACK_DEBIAN_LIBDECANT_DESCRIPTION "Fills volumes: Decant's engine and agent as a library
  For node plugins of CSI drivers that bring the agent with them.")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/triggers "activate-noawait ldconfig\n")
-set(CPACK_DEBIAN_LIBDECANT0_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/triggers)
+set(CPACK_DEBIAN_LIBDECANT_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/triggers)
 set(CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_NAME libdecant-dev)
 set(CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_SECTION libdevel)
 # libdecant.a links these, and pkg-config fails without their .pc files even for the shared library.
-string(JOIN ", " CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_DEPENDS "libdecant0 (= ${PROJECT_VERSION})"
+string(JOIN ", " CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_DEPENDS "${library_package} (= ${PROJECT_VERSION})"
     libarchive-dev libbz2-dev libcurl4-openssl-dev libexpat1-dev libgrpc-dev libisal-dev libjansson-dev
     liblzma-dev libmicrohttpd-dev libnbd-dev libprotobuf-c-dev libssl-dev liburing-dev libzstd-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBDECANT-DEV_DESCRIPTION "Fills volumes: what is needed to compile with libdecant

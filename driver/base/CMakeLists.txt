@@ -4,7 +4,7 @@ decant_library(base CONVERSION
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/gmac.c crypto/md5.c
         crypto/md5_lanes.c crypto/pem.c crypto/signed_token.c
         program/complete.c program/help.c program/opts.c program/startup.c
-        program/built_features.c program/struct_compat.c
+        program/built_features.c
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
         system/cgroup.c system/memory.c system/part_file.c system/sandbox_broker.c system/thread.c
         system/small_file.c system/spawn.c system/work_pool.c

@@ -2,7 +2,7 @@
 # libdecant combines the node agent and its dependencies into one library for vendors' CSI node plugins. The targets
 # are named libdecant and libdecant-static, because the target decant is the program.
 decant_library(embed
-    SOURCES embed.c unsized.c version.c
+    SOURCES embed.c version.c
     LINK decant_node)
 
 # The installed headers. The others in include/decant are internal.
@@ -50,7 +50,7 @@ set(map ${CMAKE_CURRENT_SOURCE_DIR}/libdecant.map)
 add_library(libdecant SHARED ${objects})
 set_target_properties(libdecant PROPERTIES
     OUTPUT_NAME decant EXPORT_NAME decant LINKER_LANGUAGE C LINK_DEPENDS ${map}
-    VERSION ${PROJECT_VERSION} SOVERSION 0)
+    VERSION ${PROJECT_VERSION} SOVERSION ${DECANT_SOVERSION})
 target_sources(libdecant PUBLIC FILE_SET public TYPE HEADERS
     BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${public_headers})
 # Link the components too, to inherit their dependencies. With -Bsymbolic-functions, the library calls its own
@@ -79,7 +79,7 @@ add_custom_target(libdecant-static ALL DEPENDS ${archive})
 include(CMakePackageConfigHelpers)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/decant)
 install(TARGETS libdecant EXPORT decantTargets
-    LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT libdecant0
+    LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT libdecant
         NAMELINK_COMPONENT libdecant-dev
     FILE_SET public DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT libdecant-dev)
 install(FILES ${archive} DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT libdecant-dev)

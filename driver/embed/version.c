@@ -4,7 +4,6 @@
 
 #include "decant/decant.h"
 
-#define FIRST                  DC_VERSION_OF(0, 1, 0)
 #define WITHOUT_PATCH(version) ((version) / DC_VERSION_OF(0, 1, 0))
 
 const char *dc_version(void)
@@ -19,5 +18,5 @@ unsigned dc_version_number(void)
 
 bool dc_version_is_compatible(unsigned built_for, unsigned at_hand)
 {
-    return built_for >= FIRST && WITHOUT_PATCH(built_for) <= WITHOUT_PATCH(at_hand);
+    return WITHOUT_PATCH(built_for) == WITHOUT_PATCH(at_hand);
 }

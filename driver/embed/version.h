@@ -5,7 +5,7 @@
 
 /*
  * Returns whether a program built for version `built_for` can run with library version
- * `at_hand`. Both are encoded by DC_VERSION_OF(). Patch levels are ignored, and later versions
- * only add to the API: see "Compatibility" in deploy/docs/tasks/embedding.md.
+ * `at_hand`. Both are encoded by DC_VERSION_OF(). The major and minor versions must be equal:
+ * see "Compatibility" in deploy/docs/tasks/embedding.md.
  */
 bool dc_version_is_compatible(unsigned built_for, unsigned at_hand);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/program/struct_compat.h"
+#include "base/program/struct_size.h"
 #include "base/system/cgroup.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
@@ -246,18 +246,16 @@ int dc_agent_start_sandboxed(const struct dc_agent_config *config,
 int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_size,
                          struct dc_agent **ret, struct dc_err *err)
 {
-    struct dc_agent_config whole;
-
     dc_err_clear(err);
-    if (dc_widen_struct("dc_agent_config", config, config_size, sizeof whole, &whole, err) != 0)
+    if (dc_check_struct_size("dc_agent_config", config_size, sizeof *config, err) != 0)
         return -1;
-    if (whole.confined_program)
+    if (config->confined_program)
         return dc_agent_start_sandboxed(
-            &whole, whole.confinement_required ? DC_SANDBOXING_REQUIRED : DC_SANDBOXING_AUTO,
+            config, config->confinement_required ? DC_SANDBOXING_REQUIRED : DC_SANDBOXING_AUTO,
             ret, err);
-    if (whole.confinement_required)
+    if (config->confinement_required)
         return dc_fail(err, DC_BAD_INPUT, 0, "confinement_required needs confined_program");
-    return dc_agent_start_sandboxed(&whole, DC_SANDBOXING_OFF, ret, err);
+    return dc_agent_start_sandboxed(config, DC_SANDBOXING_OFF, ret, err);
 }
 
 int dc_agent_port(const struct dc_agent *agent)

@@ -163,7 +163,7 @@ DC_API int dc_agent_start_sized(const struct dc_agent_config *config, size_t con
  *
  *    DC_BAD_INPUT    a member of `config` is invalid
  *    DC_BUSY         another agent is using `state_dir`
- *    DC_UNSUPPORTED  the program was built for a later version of the library
+ *    DC_UNSUPPORTED  the program was built for another minor version of the library
  *
  * Call this function and dc_agent_stop() from the same thread.
  */

@@ -6,13 +6,12 @@
  * the cause in its `err` argument (see decant/err.h). Output arguments are named `ret`, and are
  * written only on success. Pointer arguments must not be NULL unless stated otherwise.
  *
- * Compatibility: new versions only append members to structs. Inline wrappers pass the size of
- * each struct that a program fills in, and the library treats the members beyond that size as
- * zero.
+ * Compatibility: each minor version has its own ABI and soname. Inline wrappers pass the size
+ * of each struct that a program fills in, and the library rejects a size other than its own.
  */
 #pragma once
 
-/* Marks a function that libdecant exports and keeps compatible between versions. */
+/* Marks a function that libdecant exports. */
 #define DC_API __attribute__((visibility("default")))
 
 /* DC_API_BEGIN and DC_API_END give the declarations between them C linkage in C++. */

@@ -51,7 +51,7 @@ DC_API int dc_init_for(unsigned built_for, struct dc_err *err);
  * messages of this library.
  *
  * Returns 0 on success. Returns -1 with DC_UNSUPPORTED, and initialises nothing, if the program
- * was built for a later version of the library.
+ * was built for another minor version of the library.
  */
 static inline int dc_init(struct dc_err *err)
 {

@@ -265,7 +265,7 @@ DC_API int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *
  *
  *    DC_BAD_INPUT    `spec` is invalid
  *    DC_NO_MEMORY    an allocation failed
- *    DC_UNSUPPORTED  the program was built for a later version of the library
+ *    DC_UNSUPPORTED  the program was built for another minor version of the library
  *
  * Errors of the source and the target are reported to done(). These include DC_BUSY if the
  * target is mounted or in use, and DC_NO_SPACE if it is too small. If the size of the image is

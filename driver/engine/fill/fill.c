@@ -26,7 +26,7 @@
 #include "base/crypto/digest.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "base/program/struct_compat.h"
+#include "base/program/struct_size.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -566,34 +566,17 @@ static int fill_make(struct dc_loop *loop, const struct dc_fill_spec *spec,
     return 0;
 }
 
-/*
- * Converts a spec from a caller built against another version. The embedded `dc_source_spec`
- * can also differ in size, so the parts before and after its end are converted separately.
- */
-static int widen_spec(const struct dc_fill_spec *given, size_t size, size_t source_size,
-                      struct dc_fill_spec *ret, struct dc_err *err)
-{
-    const size_t given_head = offsetof(struct dc_fill_spec, source) + source_size;
-    const size_t head = offsetof(struct dc_fill_spec, source) + sizeof ret->source;
-
-    if (dc_widen_struct("dc_source_spec", given, given_head, head, ret, err) != 0)
-        return -1;
-    return dc_widen_struct("dc_fill_spec", (const char *)given + given_head, size - given_head,
-                           sizeof *ret - head, (char *)ret + head, err);
-}
-
 int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, size_t spec_size,
                         size_t source_size, const struct dc_fill_events *events,
                         size_t events_size, struct dc_fill **ret, struct dc_err *err)
 {
     DC_AUTO(fill_free_at) struct dc_fill *f = NULL;
-    struct dc_fill_spec whole;
-    struct dc_fill_events ev;
 
     dc_err_clear(err);
-    if (widen_spec(spec, spec_size, source_size, &whole, err) != 0 ||
-        dc_widen_struct("dc_fill_events", events, events_size, sizeof ev, &ev, err) != 0 ||
-        fill_make(loop, &whole, &ev, &f, err) != 0)
+    if (dc_check_struct_size("dc_source_spec", source_size, sizeof spec->source, err) != 0 ||
+        dc_check_struct_size("dc_fill_spec", spec_size, sizeof *spec, err) != 0 ||
+        dc_check_struct_size("dc_fill_events", events_size, sizeof *events, err) != 0 ||
+        fill_make(loop, spec, events, &f, err) != 0)
         return -1;
     enum fill_state next = fill_start(f);
     if (f->err.kind == DC_BAD_INPUT) {

@@ -9,7 +9,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
-#include "base/program/struct_compat.h"
+#include "base/program/struct_size.h"
 #include "decant/cleanup.h"
 #include "files/files_probe.h"
 #include "fill/pipeline.h"
@@ -296,14 +296,11 @@ int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec
                          size_t spec_size, const struct dc_probe_events *events,
                          size_t events_size, struct dc_probe **ret, struct dc_err *err)
 {
-    struct dc_source_spec whole;
-    struct dc_probe_events ev;
-
     dc_err_clear(err);
-    if (dc_widen_struct("dc_source_spec", spec, spec_size, sizeof whole, &whole, err) != 0 ||
-        dc_widen_struct("dc_probe_events", events, events_size, sizeof ev, &ev, err) != 0)
+    if (dc_check_struct_size("dc_source_spec", spec_size, sizeof *spec, err) != 0 ||
+        dc_check_struct_size("dc_probe_events", events_size, sizeof *events, err) != 0)
         return -1;
-    return start_probe(loop, &whole, &ev, ret, err);
+    return start_probe(loop, spec, events, ret, err);
 }
 
 void dc_probe_cancel(struct dc_probe *probe)

@@ -13,9 +13,7 @@ for header in "$headers"/decant/*.h; do
 done >"$work/all.c"
 gcc -std=c17 -I"$headers" -aux-info "$work/list" -fsyntax-only "$work/all.c"
 grep -F "/* $headers/decant/" "$work/list" | grep -v '\*/ static ' |
-    sed -E 's/^[^(]*[ *]([a-z_0-9]+) \(.*/\1/' |
-    sed -E 's/^(dc_(fill|probe|agent)_start)_sized$/&\n\1/' | # programs of 0.1 call these without sizes
-    sort -u >"$work/declared"
+    sed -E 's/^[^(]*[ *]([a-z_0-9]+) \(.*/\1/' | sort -u >"$work/declared"
 grep -qx dc_fill_start_sized "$work/declared" || {
     echo "the declarations cannot be read: $(head -n 3 "$work/list")" >&2
     exit 1
@@ -25,10 +23,10 @@ bad=0
 for library in "$@"; do
     dynamic=()
     [[ $library == *.a ]] || dynamic=(-D)
-    # Sanitizers add their own symbols, and type A is the version.
+    # Sanitizers add their own symbols.
     nm "${dynamic[@]}" --defined-only --extern-only --no-demangle "$library" |
-        awk 'NF == 3 && $2 != "A" && $3 !~ /^(__asan|__odr_asan|__ubsan|__tsan|__sancov|__start_|__stop_)/ {
-            sub(/@.*/, "", $3); print $3 }' | sort -u >"$work/exported"
+        awk 'NF == 3 && $3 !~ /^(__asan|__odr_asan|__ubsan|__tsan|__sancov|__start_|__stop_)/ {
+            print $3 }' | sort -u >"$work/exported"
     while read -r name; do
         echo "${library##*/}: $name is declared in a public header, but not exported: is it marked DC_API, and written?"
         bad=1

@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "decant/agent.h"
 #include "decant/decant.h"
+#include "decant/fill.h"
 
 static void version_compatibility_follows_the_rules(void **state)
 {
@@ -25,21 +26,10 @@ static void version_compatibility_follows_the_rules(void **state)
         {"the same version", DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 0), true},
         {"a later patch release", DC_VERSION_OF(0, 1, 0), DC_VERSION_OF(0, 1, 7), true},
         {"an earlier patch release", DC_VERSION_OF(0, 1, 7), DC_VERSION_OF(0, 1, 0), true},
-        {"a later minor release of 0.x", DC_VERSION_OF(0, 1, 999), DC_VERSION_OF(0, 2, 0),
-         true},
-        {"an earlier minor release of 0.x", DC_VERSION_OF(0, 2, 0), DC_VERSION_OF(0, 1, 999),
-         false},
-        {"1.0 for a program built for 0.x", DC_VERSION_OF(0, 999, 0), DC_VERSION_OF(1, 0, 0),
-         true},
-        {"0.x for a program built for 1.0", DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(0, 999, 0),
-         false},
-        {"an earlier patch release of 1.x", DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 2, 0),
-         true},
-        {"a later minor release of 1.x", DC_VERSION_OF(1, 2, 3), DC_VERSION_OF(1, 3, 0), true},
-        {"an earlier minor release of 1.x", DC_VERSION_OF(1, 3, 0), DC_VERSION_OF(1, 2, 999),
-         false},
-        {"a later major release", DC_VERSION_OF(1, 0, 0), DC_VERSION_OF(2, 0, 0), true},
-        {"an earlier major release", DC_VERSION_OF(2, 0, 0), DC_VERSION_OF(1, 9, 0), false},
+        {"a later minor release", DC_VERSION_OF(0, 1, 999), DC_VERSION_OF(0, 2, 0), false},
+        {"an earlier minor release", DC_VERSION_OF(0, 2, 0), DC_VERSION_OF(0, 1, 999), false},
+        {"a later major release", DC_VERSION_OF(0, 7, 0), DC_VERSION_OF(1, 7, 0), false},
+        {"an earlier major release", DC_VERSION_OF(2, 0, 0), DC_VERSION_OF(1, 0, 0), false},
         {"the program gives no version", 0, DC_VERSION_OF(0, 1, 0), false},
     };
 
@@ -71,19 +61,47 @@ static void another_version_is_refused(void **state)
     assert_non_null(strstr(err.msg, "built for libdecant 12.34.56, but " DECANT_VERSION));
 }
 
-static void a_struct_of_a_later_version_is_refused(void **state)
+static void assert_refused(int rc, const struct dc_err *err, const char *name)
 {
-    const struct {
-        struct dc_agent_config known;
-        const char *later;
-    } config = {.later = "something that must not be ignored"};
+    assert_int_equal(rc, -1);
+    assert_int_equal(err->kind, DC_UNSUPPORTED);
+    assert_non_null(strstr(err->msg, name));
+}
+
+static void a_struct_of_another_size_is_refused(void **state)
+{
+    const struct dc_agent_config config = {0};
+    const struct dc_fill_spec spec = {0};
+    const struct dc_fill_events events = {0};
+    const struct dc_probe_events probe_events = {0};
     struct dc_agent *agent = NULL;
+    struct dc_fill *fill = NULL;
+    struct dc_probe *probe = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_agent_start_sized(&config.known, sizeof config, &agent, &err), -1);
-    assert_int_equal(err.kind, DC_UNSUPPORTED);
-    assert_null(agent);
+    for (int difference = -8; difference <= 8; difference += 16) {
+        const size_t d = (size_t)difference, source = sizeof spec.source;
+
+        assert_refused(dc_agent_start_sized(&config, sizeof config + d, &agent, &err), &err,
+                       "dc_agent_config");
+        assert_refused(dc_fill_start_sized(NULL, &spec, sizeof spec + d, source, &events,
+                                           sizeof events, &fill, &err),
+                       &err, "dc_fill_spec");
+        assert_refused(dc_fill_start_sized(NULL, &spec, sizeof spec, source + d, &events,
+                                           sizeof events, &fill, &err),
+                       &err, "dc_source_spec");
+        assert_refused(dc_fill_start_sized(NULL, &spec, sizeof spec, source, &events,
+                                           sizeof events + d, &fill, &err),
+                       &err, "dc_fill_events");
+        assert_refused(dc_probe_start_sized(NULL, &spec.source, source + d, &probe_events,
+                                            sizeof probe_events, &probe, &err),
+                       &err, "dc_source_spec");
+        assert_refused(dc_probe_start_sized(NULL, &spec.source, source, &probe_events,
+                                            sizeof probe_events + d, &probe, &err),
+                       &err, "dc_probe_events");
+    }
+    assert_true(!agent && !fill && !probe);
 }
 
 static void begin_and_end_go_in_pairs(void **state)
@@ -105,7 +123,7 @@ int main(void)
         cmocka_unit_test(version_compatibility_follows_the_rules),
         cmocka_unit_test(version_text_matches_the_version_number),
         cmocka_unit_test(another_version_is_refused),
-        cmocka_unit_test(a_struct_of_a_later_version_is_refused),
+        cmocka_unit_test(a_struct_of_another_size_is_refused),
         cmocka_unit_test(begin_and_end_go_in_pairs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@ config=$(sed -n 's/^CMAKE_BUILD_TYPE:[A-Z]*=//p' "$build/CMakeCache.txt")
 version=$(sed -n 's/^CMAKE_PROJECT_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")
 {
     printf 'include/decant/%s.h\n' agent api decant err fill logging loop progress source
-    printf "$lib/%s\n" libdecant.a libdecant.so libdecant.so.0 "libdecant.so.$version" \
+    printf "$lib/%s\n" libdecant.a libdecant.so "libdecant.so.${version%.*}" "libdecant.so.$version" \
         pkgconfig/libdecant.pc cmake/decant/decantConfig{,Version}.cmake \
         cmake/decant/decantTargets{,"-${config,,}"}.cmake
     printf '%s\n' bin/decant bin/kubectl-decant share/man/man1/decant.1 share/bash-completion/completions/decant
@@ -55,7 +55,7 @@ cp -r "$work/usr/include" "$work/more"
 echo 'int dc_no_such_function(int);' >>"$work/more/decant/api.h"
 cp -r "$work/usr/include" "$work/fewer"
 rm "$work/fewer/decant/agent.h"
-for changed in more:dc_no_such_function fewer:dc_agent_start; do
+for changed in more:dc_no_such_function fewer:dc_agent_stop; do
     said=$("$repo/tests/unit/embed/exports.sh" "$work/${changed%:*}" \
         "$work/usr/$lib/libdecant.so" 2>&1) && said=nothing
     grep -qF "libdecant.so: ${changed#*:} is " <<<"$said" || {
