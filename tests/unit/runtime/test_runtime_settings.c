@@ -24,7 +24,7 @@ static const struct dc_opt options[] = {
 
 static int check_options(const void *settings, struct dc_err *err)
 {
-    const char *own = *(const char *const *)settings;
+    const char *own = ((const struct own_settings *)settings)->word;
 
     return own && strcmp(own, "bad") == 0 ? dc_fail(err, DC_BAD_INPUT, 0, "--own bad") : 0;
 }
@@ -57,7 +57,7 @@ static void common_and_controller_options_are_parsed(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *argv[4] = {(char[]){"program"}};
         struct dc_settings s;
-        char *own = NULL;
+        struct own_settings own = {0};
         int argc = 1;
         const struct dc_controller_entry entries[] = {{&one, &own}, {0}};
 
@@ -67,9 +67,9 @@ static void common_and_controller_options_are_parsed(void **state)
         if (answer != rows[i].answer || s.disabled.n != rows[i].disabled)
             fail_msg("row %zu: answer %d, %zu disabled", i, (int)answer, s.disabled.n);
         if (rows[i].own)
-            assert_string_equal(own, rows[i].own);
+            assert_string_equal(own.word, rows[i].own);
         else
-            assert_null(own);
+            assert_null(own.word);
         if (answer == DC_OPTS_RUN)
             assert_string_equal(s.config.ns, "decant-system");
         while (--argc > 0)
