@@ -10,18 +10,10 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 /* --- Lines for a terminal --- */
-
-/*
- * Matches C0 controls, DEL, and the UTF-8 C1 controls (U+0080 to U+009F) that some terminals
- * also interpret.
- */
-static bool is_control(const unsigned char *c)
-{
-    return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0);
-}
 
 void copy_print_line(FILE *out, const char *fmt, ...)
 {
@@ -36,14 +28,18 @@ void copy_print_line(FILE *out, const char *fmt, ...)
         (void)fputs("out of memory\n", out);
         return;
     }
-    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
-        if (!is_control(c)) {
-            (void)fputc(*c, out);
-            continue;
+    for (const char *at = text; *at;) {
+        char escape[DC_VISIBLE_SIZE];
+        bool printable;
+        const size_t len = dc_scan_printable_char(at, &printable);
+
+        if (printable) {
+            (void)fwrite(at, 1, len, out);
+        } else {
+            (void)dc_escape_char(at, escape);
+            (void)fputs(escape, out);
         }
-        (void)fprintf(out, "\\x%02x", *c);
-        if (*c == 0xc2)
-            (void)fprintf(out, "\\x%02x", *++c);
+        at += len;
     }
     (void)fputc('\n', out);
 }

@@ -11,7 +11,7 @@
 /* --- Printing untrusted names safely --- */
 
 /*
- * Prints a line and a newline. Control characters, including line breaks, are escaped as in
+ * Prints a line and a newline. Unprintable characters, including line breaks, are escaped as in
  * \x1b, so that a file name cannot move the cursor or fake another message.
  */
 void copy_print_line(FILE *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

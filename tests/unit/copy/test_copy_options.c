@@ -34,14 +34,15 @@ static void output_lines_have_no_control_characters(void **state)
         const char *name, *shown;
     } rows[] = {
         {"disk.img", "<disk.img>\n"},
-        {"a\x1b[2Jb\nc\x7f", "<a\\x1b[2Jb\\x0ac\\x7f>\n"},
+        {"a\x1b[2Jb\nc\x7f", "<a\\x1b[2Jb\\nc\\x7f>\n"},
         {"Gr\xc3\xb6\xc3\x9f"
          "e\xc2\x9b"
          "1m",
          "<Gr\xc3\xb6\xc3\x9f"
-         "e\\xc2\\x9b"
+         "e\\u009b"
          "1m>\n"},
-        {"cut\xc2", "<cut\xc2>\n"},
+        {"cut\xc2", "<cut\\xc2>\n"},
+        {"zero\xe2\x80\x8bwidth", "<zero\\u200bwidth>\n"},
     };
 
     (void)state;
