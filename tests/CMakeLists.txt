@@ -35,12 +35,15 @@ function(tests_share ret)
     set(${ret} ${objects} PARENT_SCOPE)
 endfunction()
 
-# decant_test(LAYER NAME LINK ...) builds tests/LAYER/test_NAME.c as a cmocka program, labelled with its layer. Only
-# a test that hangs reaches the timeout of 15 minutes.
+# decant_test(LAYER NAME [DIRECTORY ...] [SOURCES ...] LINK ...) builds test_NAME.c as a cmocka program, labelled with
+# its layer. DIRECTORY defaults to that of the calling file. Only a test that hangs reaches the timeout of 15 minutes.
 function(decant_test layer name)
-    cmake_parse_arguments(TEST "" "" "SOURCES;LINK" ${ARGN})
-    tests_share(objects ${TEST_SOURCES} ${PROJECT_SOURCE_DIR}/tests/lib/skip.c)
-    add_executable(test_${name} ${CMAKE_CURRENT_LIST_DIR}/test_${name}.c ${objects})
+    cmake_parse_arguments(TEST "" DIRECTORY "SOURCES;LINK" ${ARGN})
+    if(NOT TEST_DIRECTORY)
+        set(TEST_DIRECTORY ${CMAKE_CURRENT_LIST_DIR})
+    endif()
+    tests_share(objects ${TEST_SOURCES} ${PROJECT_SOURCE_DIR}/tests/lib/skip.c ${PROJECT_SOURCE_DIR}/tests/lib/test.c)
+    add_executable(test_${name} ${TEST_DIRECTORY}/test_${name}.c ${objects})
     target_include_directories(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(test_${name} PRIVATE ${TEST_LINK} PkgConfig::CMOCKA)
     set_target_properties(test_${name} PROPERTIES

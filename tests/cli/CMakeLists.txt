@@ -83,7 +83,8 @@ set_tests_properties(pipeline/cli-s3-signatures PROPERTIES LABELS pipeline TIMEO
 # Uses a complete agent, as in tests/unit/node/tests.cmake.
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit/node)
 tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
-    ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
+    ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
+    ${PROJECT_SOURCE_DIR}/tests/lib/test.c)
 add_executable(agent_store agent_store.c ${objects})
 target_include_directories(agent_store PRIVATE ${PROJECT_SOURCE_DIR}/tests ${unit})
 target_link_libraries(agent_store PRIVATE decant_node PkgConfig::OPENSSL PkgConfig::CMOCKA)

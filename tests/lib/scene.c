@@ -8,6 +8,7 @@
 
 #include "kube/response_status.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define OUT_OF_MEMORY "out-of-memory"
@@ -315,6 +316,18 @@ static void check_table_with_low_memory(void **state)
 }
 
 /* The slower tests with faults come last, because most mutants fail before them. */
+void scene_register_table(const struct scene_table *table, int position)
+{
+    struct CMUnitTest test = {.name = table->name,
+                              .test_func = check_table,
+                              .initial_state = (void *)(uintptr_t)table};
+
+    json_set_alloc_funcs(malloc, free);
+    t_register_test(0, position, test);
+    test.test_func = check_table_with_low_memory;
+    t_register_test(1, position, test);
+}
+
 int scene_run_tables(const struct scene_table *tables, size_t n)
 {
     dc_autofree struct CMUnitTest *tests = calloc(2 * n, sizeof *tests);

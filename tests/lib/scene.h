@@ -66,6 +66,19 @@ struct scene_table {
  * the same result.
  */
 int scene_run_tables(const struct scene_table *tables, size_t n);
+
+/*
+ * Defines a test from an array of cases, and gives it the array's name. A case with LOW_MEMORY
+ * runs again with each allocation in SCENE_CALL() failing. It must then set `lacked_memory`, or
+ * give the same result.
+ */
+#define SCENE_TEST(cases, base, run) SCENE_TEST_AS(cases, cases, base, run)
+/* Like SCENE_TEST(), with another name, so that the same cases can run again. */
+#define SCENE_TEST_AS(name, cases, base, run)                                                \
+    static const struct scene_table name##_table = {#name, cases, DC_LEN(cases), base, run}; \
+    T_BEFORE_MAIN(scene_register_table(&name##_table, __COUNTER__))
+void scene_register_table(const struct scene_table *table, int position);
+
 #define LOW_MEMORY       "lowMemory=true "
 #define SCENE_CALL(call) (t_fault_pause(false), (void)(call), t_fault_pause(true))
 

@@ -11,6 +11,7 @@
 #include "chain/index.h"
 #include "chain/manifests_header.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 enum { TEXT_SIZE = 4096, DATA_BYTES = 1000 };
 
@@ -420,6 +421,24 @@ static void run_table(void **state)
 }
 
 /* The slower tests with faults come last, because most mutants fail before them. */
+void bucket_register_table(const struct bucket_table *table, int position)
+{
+    static const char *const endings[FAULTS] = {"", ", with timeouts", ", with little memory"};
+    static struct test tests[T_MAX_TESTS + 1]; /* t_register_test() refuses the last one. */
+    static size_t n_tests;
+
+    json_set_alloc_funcs(malloc, free);
+    for (int fault = 0; fault < FAULTS; fault++) {
+        struct test *t = &tests[n_tests++];
+
+        *t = (struct test){.table = table, .fault = (enum fault)fault};
+        (void)snprintf(t->name, sizeof t->name, "%s%s", table->name, endings[fault]);
+        t_register_test(
+            fault, position,
+            (struct CMUnitTest){.name = t->name, .test_func = run_table, .initial_state = t});
+    }
+}
+
 int bucket_run_tables(const struct bucket_table *tables, size_t n)
 {
     static const char *const endings[FAULTS] = {"", ", with timeouts", ", with little memory"};

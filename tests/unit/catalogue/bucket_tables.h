@@ -77,6 +77,13 @@ struct bucket_table {
 /* Returns the exit code of the test program. */
 int bucket_run_tables(const struct bucket_table *tables, size_t n);
 
+/* Defines a test from an array of rows, and gives it the array's name. */
+#define BUCKET_TEST(rows, script, action)                                               \
+    static const struct bucket_table rows##_table = {#rows, rows, DC_LEN(rows), script, \
+                                                     action};                           \
+    T_BEFORE_MAIN(bucket_register_table(&rows##_table, __COUNTER__))
+void bucket_register_table(const struct bucket_table *table, int position);
+
 void bucket_run_script(struct bucket *b, const char *script);
 /* Returns a setting, or `otherwise` if it is not set. */
 const char *bucket_get(const struct bucket *b, const char *key, const char *otherwise);

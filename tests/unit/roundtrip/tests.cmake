@@ -2,7 +2,7 @@
 # Exports followed by imports, with a complete agent and the controller's code for status and manifests.
 set(roundtrip_lib ${PROJECT_SOURCE_DIR}/tests/lib)
 tests_share(objects ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_plugin.c ${PROJECT_SOURCE_DIR}/tests/unit/node/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
-    ${roundtrip_lib}/http_server.c ${roundtrip_lib}/image.c ${roundtrip_lib}/tar.c)
+    ${roundtrip_lib}/http_server.c ${roundtrip_lib}/image.c ${roundtrip_lib}/tar.c ${roundtrip_lib}/test.c)
 add_executable(roundtrip_agent ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip_agent.c
     ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip_controller.c ${objects})
 target_include_directories(roundtrip_agent PRIVATE ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_LIST_DIR})
