@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Each library has a directory of tests, which tests/unit/LIBRARY/tests.cmake lists. A glob finds these files, so
-# that none can be forgotten.
+# Each file tests/unit/LIBRARY/test_NAME.c becomes the test unit/NAME, and is linked with decant_LIBRARY. An optional
+# tests.cmake in the same directory declares the tests that need anything else. To leave a test out of a build, it
+# appends NAME to `excluded_tests`.
 
 # A table test that uses lib/scene.h, and can make allocations fail.
 function(decant_scene_test name library)
@@ -10,6 +11,23 @@ function(decant_scene_test name library)
     target_link_options(test_${name} PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endfunction()
 
+# add_unlisted_tests(DIRECTORY LIBRARY) adds the tests that the directory's tests.cmake neither declares nor excludes.
+function(add_unlisted_tests directory library)
+    get_property(declared DIRECTORY PROPERTY TESTS)
+    list(REMOVE_ITEM declared ${tests_before}) # If another directory uses the same name, add_executable() fails.
+    list(TRANSFORM declared REPLACE "^.*/" "") # A test can belong to any layer.
+    file(GLOB sources ${directory}/test_*.c)
+    foreach(source IN LISTS sources)
+        string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" name ${source})
+        if(NOT name IN_LIST declared AND NOT name IN_LIST excluded_tests)
+            decant_test(unit ${name} DIRECTORY ${directory} LINK decant_${library})
+        endif()
+    endforeach()
+endfunction()
+
+# The directories of tests that do not belong to one library.
+set(without_library decisions install roundtrip)
+
 # has_threads(LIBRARY RET): whether the library starts threads, or is called from the RPC runtime's threads.
 function(has_threads library ret)
     set(sources)
@@ -17,6 +35,10 @@ function(has_threads library ret)
         file(GLOB found ${PROJECT_SOURCE_DIR}/${parent}/${library}/*.c ${PROJECT_SOURCE_DIR}/${parent}/${library}/*/*.c)
         list(APPEND sources ${found})
     endforeach()
+    if(NOT sources AND NOT library IN_LIST without_library)
+        message(FATAL_ERROR "tests/unit/${library} has no source directory of the same name. Rename it after the "
+            "library that it tests, or add the library's parent directory to has_threads().")
+    endif()
     set(${ret} OFF PARENT_SCOPE)
     foreach(source IN LISTS sources)
         file(STRINGS ${source} found REGEX "pthread_create\\(|dc_threads_start\\(|dc_rpc_[a-z_]+\\(" LIMIT_COUNT 1)
@@ -31,13 +53,17 @@ endfunction()
 set(on_debian13 age archive bucket catalogue chain decode export files net push registry roundtrip sandbox source store wrapper)
 
 add_custom_target(threads) # Builds the tests that have the label "threads".
-file(GLOB test_lists CONFIGURE_DEPENDS */tests.cmake)
-foreach(test_list IN LISTS test_lists)
+file(GLOB test_directories CONFIGURE_DEPENDS */test_*.c */tests.cmake)
+list(TRANSFORM test_directories REPLACE "/[^/]+$" "")
+list(REMOVE_DUPLICATES test_directories)
+foreach(test_directory IN LISTS test_directories)
     get_property(tests_before DIRECTORY PROPERTY TESTS)
     get_property(targets_before DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-    include(${test_list})
-    cmake_path(GET test_list PARENT_PATH test_directory)
+    if(EXISTS ${test_directory}/tests.cmake)
+        include(${test_directory}/tests.cmake)
+    endif()
     cmake_path(GET test_directory FILENAME name)
+    add_unlisted_tests(${test_directory} ${name})
     get_property(tests DIRECTORY PROPERTY TESTS)
     get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
     list(REMOVE_ITEM tests ${tests_before} csi/descriptors)

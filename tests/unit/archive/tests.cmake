@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_test(unit archive_access LINK decant_archive)
-decant_test(unit archive_entry_path LINK decant_archive)
 decant_test(unit archive_deferred_dir_meta SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
 decant_test(unit archive_mounted_data SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
 decant_test(unit archive_large_trees SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_export)

@@ -1,10 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module claims_metrics claims_docker_credentials claims_source claims_temporary_pvc claims_population claims_volume
-        claims_burst claims_backlog claims_calls claims_token_services)
-    decant_test(unit ${module} LINK decant_claims)
-endforeach()
-
-decant_test(unit claims_zeroing LINK decant_claims)
 decant_test(unit claims_fill_status LINK decant_claims)
 target_link_options(test_claims_fill_status PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_wake -Wl,--wrap=dc_work_runtime)
 decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_claims)

@@ -1,7 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module attachment capability capacity mount parameters request_checks volume_lock volume_record)
-    decant_test(unit csi_${module} LINK decant_csi)
-endforeach()
 foreach(module format store)
     decant_test(unit csi_${module} SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_csi)
 endforeach()

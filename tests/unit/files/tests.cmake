@@ -6,7 +6,5 @@ decant_test(unit files_fill SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.
     LINK decant_fill)
 target_link_options(test_files_fill PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=renameat)
 repeat_with_processors(unit files_fill 16)
-decant_test(unit spare_connections LINK decant_files)
-decant_test(unit md5_backlog LINK decant_files)
 decant_test(unit page_cache_eviction LINK decant_files)
 target_link_options(test_page_cache_eviction PRIVATE -Wl,--wrap=posix_fadvise)

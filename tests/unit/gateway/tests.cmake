@@ -23,8 +23,6 @@ set_target_properties(test_gateway_api PROPERTIES BUILD_RPATH "$ORIGIN/../lib/de
 decant_test(unit gateway_front_proxy LINK decant_frontend PkgConfig::OPENSSL
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
 decant_test(unit gateway_admit_claim LINK decant_frontend)
-decant_test(unit gateway_download_request LINK decant_gateway)
-decant_test(unit gateway_lacks_volume LINK decant_gateway)
 decant_test(unit gateway_listener LINK decant_gateway PkgConfig::OPENSSL
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
 target_link_options(test_gateway_listener PRIVATE -Wl,--wrap=socket)

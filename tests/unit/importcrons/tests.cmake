@@ -4,4 +4,3 @@ foreach(module importcrons_plan importcrons_objects importcrons_observe importcr
         LINK decant_importcrons)
 endforeach()
 decant_scene_test(importcrons_images decant_importcrons)
-decant_test(unit importcrons_retention LINK decant_importcrons)

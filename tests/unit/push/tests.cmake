@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit push_read_back SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_push)
 decant_test(unit encrypted_stream SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
-decant_test(unit block_layout LINK decant_push)
 decant_test(unit changed_blocks LINK decant_push PkgConfig::ZSTD)
 decant_test(unit push_progress SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
 decant_test(unit replacement LINK decant_catalogue

@@ -1,8 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module runtime_cached_pod runtime_containers runtime_destroy runtime_health runtime_key_list runtime_listed_pods
-    runtime_private_storage runtime_schedule)
-    decant_test(unit ${module} LINK decant_runtime)
-endforeach()
 foreach(module runtime_ca runtime_cert_rotation)
     decant_test(unit ${module} SOURCES ca_fixture.c LINK decant_runtime PkgConfig::OPENSSL)
 endforeach()
@@ -14,9 +10,6 @@ decant_test(unit runtime_scraper_access LINK decant_runtime
         ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
 set_tests_properties(unit/runtime_scraper_access PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
-foreach(module runtime_metrics runtime_review_cache runtime_settings)
-    decant_test(unit ${module} LINK decant_runtime)
-endforeach()
 
 # These tests use a scripted API server, and the HTTP endpoints of the PVC controller.
 foreach(module runtime_controllers runtime_http)
@@ -33,4 +26,3 @@ target_compile_definitions(test_driver_table PRIVATE
     PAGE="${PROJECT_SOURCE_DIR}/deploy/docs/reference/storage-drivers.md")
 decant_scene_test(runtime_claim_selector decant_runtime)
 decant_scene_test(runtime_dependents decant_runtime)
-decant_test(unit planned_condition LINK decant_runtime)

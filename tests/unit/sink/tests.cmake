@@ -2,7 +2,6 @@
 set(image ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
 decant_test(unit sinks SOURCES sink_fixture.c ${image} LINK decant_sink)
 decant_test(unit sink_open SOURCES sink_fixture.c LINK decant_sink)
-decant_test(unit io_request LINK decant_sink)
 decant_test(unit target SOURCES sink_fixture.c ${image} LINK decant_sink)
 # The test wraps these calls to simulate errors from the kernel.
 target_link_options(test_sinks PRIVATE -Wl,--wrap=io_uring_submit -Wl,--wrap=fallocate

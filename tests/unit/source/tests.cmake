@@ -1,11 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_test(unit http_response LINK decant_source)
-decant_test(unit http_recovery LINK decant_source)
-decant_test(unit overwrite_evidence LINK decant_source)
-decant_test(unit source_version LINK decant_source)
-decant_test(unit source_connection_tuner LINK decant_source)
-decant_test(unit sibling_file LINK decant_source)
-decant_test(unit source_ring LINK decant_source)
 decant_test(unit source_file LINK decant_source)
 target_link_options(test_source_file PRIVATE -Wl,--wrap=lseek) # Counts the seeks.
 decant_test(unit mounted_image SOURCES source_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_source)
@@ -21,7 +14,6 @@ decant_test(unit source_faults
 # Lets tests/lib/fault.h make allocations fail.
 target_link_options(test_source_faults PRIVATE
     -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
-decant_test(unit receive_buffer LINK decant_source)
 decant_test(unit source_http
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit parallel_ranges
@@ -35,8 +27,5 @@ decant_test(unit source_registry
     LINK decant_source)
 decant_test(unit source_object
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
-decant_test(unit nbd LINK decant_source)
 decant_test(unit registry_disk SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK decant_source)
 decant_test(unit checksum_url LINK decant_location)
-decant_test(unit request_limit LINK decant_source)
-decant_test(unit request_plan LINK decant_source)

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_test(unit velero_plan LINK decant_velero)
 decant_scene_test(velero_verdict decant_velero)
 decant_test(unit velero_plugin SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_velero)
 target_compile_definitions(test_velero_plugin PRIVATE DECANT_VELERO="$<TARGET_FILE:decant-velero>")
