@@ -39,7 +39,7 @@ function(decant_sim name)
 endfunction()
 
 decant_sim(example LINK decant_datasources)
-decant_sim(explorer SOURCES ../lib/dir_fixture.c)
+decant_sim(explorer SOURCES ../lib/dir_fixture.c ../lib/test.c)
 
 # tests/cluster/kube links this too, and uses only the simulation's values.c and objects.c.
 add_library(simulation_rules STATIC server_rules.c neighbour_rules.c workload_rules.c)
