@@ -16,6 +16,7 @@
 #include "base/system/files.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "base/time/duration.h"
 #include "bucket/object_url.h"
 #include "chain/names.h"
 #include "copy/arguments.h"
@@ -321,26 +322,20 @@ struct push_command {
 static int parse_lock_options(const struct copy_settings *s, struct dc_object_lock *ret,
                               struct dc_err *err)
 {
-    static const char units[] = "smhd";
-    static const int64_t seconds[] = {1, 60, 3600, 86400};
-    const int64_t most_s = INT64_C(36500) * 86400; /* AWS limits retention to 100 years. */
+    const uint64_t most_s = UINT64_C(36500) * 86400; /* AWS limits retention to 100 years. */
+    uint64_t for_s;
 
     if (!s->lock_for)
         return s->lock_mode ? dc_fail(err, DC_BAD_INPUT, 0, "--lock-mode needs --lock-for") : 0;
     if (is_push_to_registry(s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--lock-for is for s3://");
-    const size_t digits = strspn(s->lock_for, "0123456789");
-    const char *end = s->lock_for + digits,
-               *unit = end[0] && !end[1] ? strchr(units, *end) : NULL;
-    const int64_t for_s =
-        unit && digits < 10 ? strtoll(s->lock_for, NULL, 10) * seconds[unit - units] : 0;
-    if (for_s == 0 || for_s > most_s)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "--lock-for \"%.40s\": expected a number with s, m, h or d, such as 30d; "
-            "limit: 36500d",
-            s->lock_for);
-    *ret = (struct dc_object_lock){dc_clock_wall_ms() / 1000 + for_s, s->lock_mode == 1, for_s};
+    if (!dc_duration_parse(s->lock_for, &for_s) || for_s == 0 || for_s > most_s)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--lock-for \"%.40s\": expected a duration such as 12h or 30d; "
+                       "limit: 36500d",
+                       s->lock_for);
+    *ret = (struct dc_object_lock){dc_clock_wall_ms() / 1000 + (int64_t)for_s,
+                                   s->lock_mode == 1, (int64_t)for_s};
     return 0;
 }
 

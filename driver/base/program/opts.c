@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "base/program/built_features.h"
+#include "base/time/duration.h"
 
 struct dc_opt dc_opt_bind(const struct dc_opt *option, void *settings)
 {
@@ -53,24 +54,6 @@ static const struct dc_opt *find_short_option(const struct dc_program *p, char l
     return NULL;
 }
 
-/* Parses "90", "90s", "5m" or "1h30m" into seconds. */
-static bool parse_duration(const char *text, uint64_t *ret_s)
-{
-    if (dc_parse_u64(text, ret_s))
-        return true;
-    *ret_s = 0;
-    do {
-        const size_t digits = strspn(text, "0123456789");
-        const char unit = text[digits];
-
-        if (digits == 0 || digits > 9 || !unit || !strchr("hms", unit))
-            return false;
-        *ret_s += strtoull(text, NULL, 10) * (unit == 'h' ? 3600 : unit == 'm' ? 60 : 1);
-        text += digits + 1;
-    } while (*text);
-    return true;
-}
-
 /* Parses a Kubernetes quantity, also accepting units such as 1GB or 1GiB. */
 static bool parse_size(const char *text, uint64_t *ret)
 {
@@ -89,9 +72,10 @@ static int set_number(const struct dc_opt *o, const char *value, struct dc_err *
     bool size = o->kind == DC_OPT_SIZE;
     uint64_t n = 0;
 
-    if (o->kind == DC_OPT_DURATION && !parse_duration(value, &n))
+    if (o->kind == DC_OPT_DURATION && !dc_parse_u64(value, &n) && !dc_duration_parse(value, &n))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--%s: \"%s\" is not a duration, such as 90s or 1h30m", o->name, value);
+                       "--%s: \"%s\" is not a duration, such as 90s, 1h30m or 30d", o->name,
+                       value);
     if (o->kind != DC_OPT_DURATION && !(size ? parse_size(value, &n) : dc_parse_u64(value, &n)))
         return dc_fail(err, DC_BAD_INPUT, 0, "--%s: \"%s\" is not a %s", o->name, value,
                        size ? "size (as 64Mi, 1G or a number of bytes)" : "whole number");

@@ -238,6 +238,32 @@ static void static_tables_store_into_their_own_settings(void **state)
     assert_string_equal(b.dir, "d");
 }
 
+static void durations_are_stored_as_seconds(void **state)
+{
+    static const struct {
+        char *text;
+        uint64_t seconds;
+    } rows[] = {{"90", 90}, {"1h30m", 5400}, {"30d", 2592000}};
+    uint64_t seconds = 0;
+    const struct dc_opt opts[] = {
+        {.name = "wait",
+         .kind = DC_OPT_DURATION,
+         .value = &seconds,
+         .arg = "TIME",
+         .help = "wait"},
+        {0},
+    };
+    const struct dc_program program = {.name = "prog", .opts = opts};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char *argv[] = {"prog", "--wait", rows[i].text};
+
+        assert_int_equal(dc_opts_parse(&program, DC_LEN(argv), argv), DC_OPTS_RUN);
+        assert_int_equal(seconds, rows[i].seconds);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +273,7 @@ int main(void)
         cmocka_unit_test(help_shows_short_options),
         cmocka_unit_test(usage_errors_are_explained),
         cmocka_unit_test(static_tables_store_into_their_own_settings),
+        cmocka_unit_test(durations_are_stored_as_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
