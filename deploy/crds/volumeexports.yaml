@@ -436,7 +436,7 @@ spec:
                         reason. For a schedule, this describes the latest backup.
                     storingManifests:
                       type: boolean
-                      description: For internal use. True if an agent of version 0.1.0 was asked to store the manifests.
+                      description: Unused. Releases up to 0.6.0 set it while an agent of version 0.1.0 stored the manifests.
                     missingVolumes: &missing
                       type: array
                       maxItems: 1024

@@ -3,9 +3,9 @@
  * gateway/agents.h - finds the agent that waits for an upload, and caches connections to
  * agents.
  *
- * Normally the controller specifies the agent, and no other is contacted. With an older
- * controller, all agents are queried. They are configured as HOST:PORT, where HOST may be a
- * headless Service.
+ * Normally the controller specifies the agent, and no other is contacted. If the token
+ * lacks it and the Upload cannot be read, all agents are queried. They are configured as
+ * HOST:PORT, where HOST may be a headless Service.
  *
  * A worker pod has a DNS name derived from its Upload. Its certificate carries the same name,
  * so no other pod can impersonate it.

@@ -38,34 +38,18 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
 }
 
 /*
- * Handles older controllers, which set no status.node. All agents are queried if the Upload is
- * Ready or the token specifies a fill.
- */
-static enum dc_gw_where locate_without_node(const struct dc_gw_locator *l, const json_t *upload)
-{
-    return l->wanted.fill_id[0] || dc_json_has_condition(upload, "Ready")
-               ? DC_GW_QUERY_ALL_AGENTS
-               : DC_GW_QUERY_NO_AGENT;
-}
-
-/*
  * Updates the location from the Upload's status. A token that specifies a node is valid only
  * there.
  */
 static int update_location(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
 {
-    const char *node = dc_json_str(upload, "status.node");
+    const char *node = dc_json_text_or_empty(upload, "status.node");
     int64_t capacity = dc_json_int(upload, "status.capacity");
     bool bound = l->wanted.location.node[0];
 
-    if (bound && (!node || strcmp(node, l->wanted.location.node) != 0))
-        return node && node[0] && dc_json_has_condition(upload, "Ready")
-                   ? fail_moved(l, upload, err)
-                   : 0;
-    if (!node) {
-        l->where = locate_without_node(l, upload);
-        return 0;
-    }
+    if (bound && strcmp(node, l->wanted.location.node) != 0)
+        return node[0] && dc_json_has_condition(upload, "Ready") ? fail_moved(l, upload, err)
+                                                                 : 0;
     l->where = node[0] ? DC_GW_QUERY_ONE_AGENT : DC_GW_QUERY_NO_AGENT;
     l->location.capacity = capacity > 0 ? (uint64_t)capacity : 0;
     (void)snprintf(l->location.node, sizeof l->location.node, "%s", node);

@@ -75,7 +75,7 @@ struct dc_agent {
     struct dc_node_http *http; /* NULL if no HTTP endpoint is configured. */
     struct dc_rpc_server *server;
     struct dc_rpc_service services[4];
-    _Atomic unsigned watchers, all_watchers;
+    _Atomic unsigned watchers;
     _Atomic uint64_t checkpoint_ns; /* When a large checkpoint was last reported, or 0. */
 };
 

@@ -18,6 +18,7 @@
 #include "node/state/journal.h"
 #include "node/upload/upload_priv.h"
 #include "registry/reference.h"
+#include "rpc/msg.h"
 
 static const char *null_if_empty(const char *s)
 {
@@ -471,6 +472,11 @@ static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc
 static int check_clone_source(const Decant__V1alpha1__StartFillRequest *req, bool local,
                               struct dc_err *err)
 {
+    /* Version 0.1 requests an export in a reserved field. Do not serve that as a clone. */
+    if (req->lend->base.n_unknown_fields > 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "lend has a field that this agent does not support; upgrade "
+                       "decant-controller and decant-node to the same version");
     if (req->volume || !get_source_volume(req))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "lend: expected source.volume, which is served, and no volume");
@@ -618,23 +624,6 @@ static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool lo
 /* --- Copying and converting a request --- */
 
 /*
- * Copies a message by packing and unpacking it, since protobuf-c has no copy function. Wipes
- * the packed bytes, which contain secrets. Returns NULL if out of memory.
- */
-static void *copy_message(const ProtobufCMessage *msg)
-{
-    size_t len = protobuf_c_message_get_packed_size(msg);
-    dc_autofree uint8_t *bytes = malloc(len + 1);
-
-    if (!bytes)
-        return NULL;
-    protobuf_c_message_pack(msg, bytes);
-    void *copy = protobuf_c_message_unpack(msg->descriptor, NULL, len, bytes);
-    explicit_bzero(bytes, len);
-    return copy;
-}
-
-/*
  * Converts a protobuf map to struct dc_kvs. A macro, because each map has its own entry type.
  */
 #define TAKE_PAIRS(list, next, n, entries)                                        \
@@ -761,7 +750,7 @@ int dc_request_new(const Decant__V1alpha1__StartFillRequest *req, bool local,
         return dc_wrap(err, "StartFill");
     DC_AUTO(request_free_at) struct dc_request *r = calloc(1, sizeof *r);
     if (r)
-        r->msg = copy_message(&req->base);
+        r->msg = dc_msg_copy(&req->base);
     if (!r || !r->msg)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
     if (convert_fill(r, err) != 0)
@@ -777,7 +766,7 @@ int dc_request_new_export(const Decant__V1alpha1__StartExportRequest *req, bool 
         return dc_wrap(err, "StartExport");
     DC_AUTO(request_free_at) struct dc_request *r = calloc(1, sizeof *r);
     if (r)
-        r->export = copy_message(&req->base);
+        r->export = dc_msg_copy(&req->base);
     if (!r || !r->export)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
     if (convert_export(r, err) != 0)

@@ -24,7 +24,9 @@ void *dc_msg_copy(const ProtobufCMessage *msg)
     if (!bytes)
         return NULL;
     (void)protobuf_c_message_pack(msg, bytes);
-    return protobuf_c_message_unpack(msg->descriptor, NULL, size, bytes);
+    void *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, bytes);
+    explicit_bzero(bytes, size); /* The message may contain credentials. */
+    return copy;
 }
 
 int dc_msg_list(size_t n, void *ret, struct dc_err *err)

@@ -152,7 +152,7 @@ static const struct dc_watch watches[] = {
     /* The remaining kinds are needed for Clones. */
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_SNAPSHOTCLASS},
-    /* The RBAC roles of version 0.1.0 do not allow listing StorageProfiles. */
+    /* Custom RBAC roles may not allow listing StorageProfiles. */
     {DC_KUBE_STORAGEPROFILE, .sync_optional = true},
     {.kind = DC_KUBE_REFERENCEGRANT},
     {.kind = DC_KUBE_DATAVOLUME},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * agent_store URL OTHER: an agent stores a disk, a directory and a text object below URL, with
- * the credentials of s3.sh. It prints each object's digest, and then deletes them all. With
+ * the credentials of s3.sh. It prints each object's digest. With
  * $BACKUP_KEY, it also stores the disk encrypted below URL-sealed, and populates a volume from
  * there; $OTHER_KEY is a wrong key. Meanwhile it pushes twice below OTHER, to a faulty_store
  * that stalls the parts, and is cancelled.
@@ -44,10 +44,9 @@ static void set_target(Decant__V1alpha1__Source *to, Decant__V1alpha1__HttpSourc
 struct export
 {
     struct fill_request r;
-    Decant__V1alpha1__VolumeSource source;
-    Decant__V1alpha1__Lend lend;
-    Decant__V1alpha1__Export export;
-    Decant__V1alpha1__Push push;
+    Decant__V1alpha1__StartExportRequest msg;
+    Decant__V1alpha1__PushExport push;
+    Decant__V1alpha1__Destination destination;
     Decant__V1alpha1__Source to;
     Decant__V1alpha1__HttpSource http;
     char url[400];
@@ -56,20 +55,39 @@ struct export
 static void prepare(struct export *x, const char *id, const char *name)
 {
     fill_request(&x->r, id, 1, false, "");
-    decant__v1alpha1__volume_source__init(&x->source);
-    decant__v1alpha1__lend__init(&x->lend);
-    decant__v1alpha1__export__init(&x->export);
-    decant__v1alpha1__push__init(&x->push);
+    decant__v1alpha1__start_export_request__init(&x->msg);
+    decant__v1alpha1__push_export__init(&x->push);
+    decant__v1alpha1__destination__init(&x->destination);
     set_target(&x->to, &x->http, x->url, name);
-    x->source.volume = &x->r.volume;
-    x->r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
-    x->r.source.volume = &x->source;
-    x->push.to = &x->to;
-    x->export.version = text("1");
-    x->export.checked_push = &x->push;
-    x->lend.export = &x->export;
-    x->r.msg.volume = NULL;
-    x->r.msg.lend = &x->lend;
+    x->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET;
+    x->destination.bucket = &x->http;
+    x->push.destination = &x->destination;
+    x->push.read_back = true;
+    x->msg.export_id = text(id);
+    x->msg.generation = 1;
+    x->msg.claim = x->r.msg.claim;
+    x->msg.volume = &x->r.volume;
+    x->msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH;
+    x->msg.push = &x->push;
+}
+
+static ProtobufCMessage *call(struct agent_fixture *f, const char *method,
+                              const ProtobufCMessage *req, struct dc_err *err)
+{
+    ProtobufCMessage *reply = NULL;
+
+    (void)dc_rpc_call(f->client, &decant__v1alpha1__fills__descriptor, method, req, 60000,
+                      &reply, NULL, err);
+    return reply;
+}
+
+static void begin_export(struct agent_fixture *f, const struct export *x)
+{
+    struct dc_err err = {0};
+    ProtobufCMessage *reply = call(f, "StartExport", &x->msg.base, &err);
+
+    assert_string_equal(err.msg, "");
+    protobuf_c_message_free_unpacked(reply, NULL);
 }
 
 static void store_volume(struct agent_fixture *f, const char *id, const char *name,
@@ -78,13 +96,12 @@ static void store_volume(struct agent_fixture *f, const char *id, const char *na
     struct export x;
 
     prepare(&x, id, name);
-    begin_fill(f, &x.r);
+    begin_export(f, &x);
     expect_end(f, id, NULL);
-    Decant__V1alpha1__FillStatus *s = call_list_one(f, id);
-    assert_non_null(s);
-    assert_int_equal(s->image_bytes, image_bytes);
+    Decant__V1alpha1__ExportStatus *s = get_export(f, id);
+    assert_int_equal(s->tree ? 0 : s->size, image_bytes);
     printf("%s %s\n", name, s->digest);
-    free_status(s);
+    free_export(s);
     assert_int_equal(f->plugin.staged, 0);
     assert_int_equal(call_release(f, id), DC_OK);
 }
@@ -98,16 +115,6 @@ static void make_disk(struct agent_fixture *f)
     assert_int_equal(write(fd, bytes, DATA), DATA);
     assert_int_equal(ftruncate(fd, SIZE), 0);
     f->plugin.lasting = true;
-}
-
-static ProtobufCMessage *call(struct agent_fixture *f, const char *method,
-                              const ProtobufCMessage *req, struct dc_err *err)
-{
-    ProtobufCMessage *reply = NULL;
-
-    (void)dc_rpc_call(f->client, &decant__v1alpha1__fills__descriptor, method, req, 60000,
-                      &reply, NULL, err);
-    return reply;
 }
 
 static void store_text(struct agent_fixture *f)
@@ -155,25 +162,6 @@ static void load_text(struct agent_fixture *f, const char *name, const char *exp
     protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-static void remove_all(struct agent_fixture *f)
-{
-    Decant__V1alpha1__RemoveObjectsRequest req = DECANT__V1ALPHA1__REMOVE_OBJECTS_REQUEST__INIT;
-    Decant__V1alpha1__Source to;
-    Decant__V1alpha1__HttpSource http;
-    struct dc_err err = {0};
-    char url[400];
-
-    set_target(&to, &http, url, "manifests.yaml");
-    req.folder = &to;
-    ProtobufCMessage *reply = call(f, "RemoveObjects", &req.base, &err);
-    if (!reply) {
-        fail_msg("%s", err.msg);
-        return;
-    }
-    assert_int_equal(((Decant__V1alpha1__RemoveObjectsResponse *)reply)->removed, 2);
-    protobuf_c_message_free_unpacked(reply, NULL);
-}
-
 static void set_key(Decant__V1alpha1__HttpSource *http, char url[400], const char *variable)
 {
     (void)snprintf(url, 400, "%s-sealed/disk.zst.age", folder);
@@ -206,17 +194,16 @@ static void store_encrypted(struct agent_fixture *f)
 
     prepare(&x, "export-2", "");
     set_key(&x.http, x.url, "BACKUP_KEY");
-    begin_fill(f, &x.r);
+    begin_export(f, &x);
     expect_end(f, "export-2", NULL);
-    Decant__V1alpha1__FillStatus *s = call_list_one(f, "export-2");
-    assert_non_null(s);
+    Decant__V1alpha1__ExportStatus *s = get_export(f, "export-2");
     assert_int_equal(call_release(f, "export-2"), DC_OK);
 
     f->plugin.lasting = false;
     fill_encrypted(f, "fill-1", "OTHER_KEY", s->digest, "AccessDenied");
     (void)unlink(f->plugin.kept);
     fill_encrypted(f, "fill-2", "BACKUP_KEY", s->digest, NULL);
-    free_status(s);
+    free_export(s);
     dc_autoclose int fd = open(f->plugin.kept, O_RDONLY | O_CLOEXEC);
     assert_int_equal(pread(fd, &last, 1, DATA - 1), 1);
     assert_int_equal(last, 7);
@@ -233,7 +220,7 @@ static void refuse_locks(struct agent_fixture *f)
     prepare(&x, "export-locked", "locked.zst");
     lock.until = time(NULL) + 86400;
     x.http.lock = &lock;
-    begin_fill(f, &x.r);
+    begin_export(f, &x);
     expect_end(f, "export-locked", "NotPossibleNow");
     req.to = &x.to;
     req.data = (ProtobufCBinaryData){strlen(TEXT), (uint8_t *)text(TEXT)};
@@ -249,7 +236,7 @@ static void cancel_push(struct agent_fixture *f, const char *id, bool abandons)
 
     prepare(&x, id, id);
     (void)snprintf(x.url, sizeof x.url, "%s/%s", slow_folder, id);
-    begin_fill(f, &x.r);
+    begin_export(f, &x);
     for (unsigned i = 0; unlink("held") != 0; i++) {
         assert_true(i < 6000);
         (void)nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
@@ -265,7 +252,7 @@ static void cancel_push(struct agent_fixture *f, const char *id, bool abandons)
 /* The script has put two backups of version 0.1.0 next to the prefix. */
 static void adopt_released(struct agent_fixture *f)
 {
-    Decant__V1alpha1__AdoptBackupsRequest req = DECANT__V1ALPHA1__ADOPT_BACKUPS_REQUEST__INIT;
+    Decant__V1alpha1__SyncBackupsRequest req = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT;
     Decant__V1alpha1__Source to;
     Decant__V1alpha1__HttpSource http;
     struct dc_err err = {0};
@@ -275,17 +262,18 @@ static void adopt_released(struct agent_fixture *f)
     req.mark = &to;
     req.owner = text("heir");
     req.schedule = text("db");
-    req.from = from;
-    req.n_from = 1;
-    Decant__V1alpha1__AdoptBackupsResponse *reply =
-        (void *)call(f, "AdoptBackups", &req.base, &err);
+    req.adopt_from = from;
+    req.n_adopt_from = 1;
+    req.lists_releases = true;
+    req.limit = 10;
+    Decant__V1alpha1__SyncBackupsResponse *reply =
+        (void *)call(f, "SyncBackups", &req.base, &err);
     if (!reply) {
         fail_msg("%s", err.msg);
         return;
     }
     assert_int_equal(reply->n_backups, 2);
-    const Decant__V1alpha1__AdoptedBackup *first = reply->backups[0],
-                                          *second = reply->backups[1];
+    const Decant__V1alpha1__Backup *first = reply->backups[0], *second = reply->backups[1];
     assert_string_equal(second->name, "db-20260102-020000");
     assert_string_equal(second->manifests, "manifests.yaml");
     assert_true(second->continues && !first->continues && second->stored_bytes > 0 &&
@@ -313,9 +301,6 @@ static void stores(void **state)
     load_text(&f, "manifests.yaml", TEXT);
     load_text(&f, "absent.yaml", NULL);
     adopt_released(&f);
-    (void)fflush(stdout);
-    (void)getchar(); /* wait until the script has inspected the bucket */
-    remove_all(&f);
     agent_teardown(&f);
 }
 

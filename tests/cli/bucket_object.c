@@ -4,10 +4,9 @@
  *
  *     bucket_object put|create URL TEXT             prints its digest; encrypted with $BACKUP_KEY, if that is set
  *     bucket_object push URL DISK
- *     bucket_object remove URL                      prints how many objects there were
  *     bucket_object reserve URL OWNER OBJECT...     prints OWNER/OBSTACLE
  *     bucket_object replace URL OWNER FORMER        the same
- *     bucket_object adopt URL OWNER SCHEDULE FROM... prints what the owner has, as JSON
+ *     bucket_object adopt URL OWNER SCHEDULE FROM... prints the owner's finished backups, as JSON
  *     bucket_object remove-backup URL OWNER [BYTES] prints COUNT/WHY NOT; with BYTES, also of a folder without a mark
  *     bucket_object lock URL OWNER
  *     bucket_object sync URL OWNER SCHEDULE KEEP    prints the damaged ones of those that stay, and the number of all;
@@ -86,12 +85,14 @@ static int reserve_folder(const struct dc_push_object *o, bool replaces, char **
 static int remove_backup(const struct dc_push_object *o, const char *owner, const char *bytes,
                          struct dc_err *err)
 {
+    const struct dc_store_directory directory = dc_store_get_directory(o->store);
     const struct dc_removal wanted = {.owner = owner,
+                                      .is_locked = o->lock.until_s > 0,
                                       .unmarked = bytes != NULL,
                                       .unmarked_bytes = bytes ? strtoull(bytes, NULL, 10) : 0};
     struct dc_removed removed;
 
-    if (dc_push_remove_backup(o, &wanted, &removed, err) != 0)
+    if (dc_owner_remove(&directory, o->store->name, &wanted, &removed, err) != 0)
         return -1;
     printf("%u/%s", removed.count, removed.keep_reason);
     if (removed.locked_until_s > 0)
@@ -135,19 +136,20 @@ static json_t *make_list(char **names, size_t n)
 
 static int adopt_backups(struct dc_push_object o, char **words, size_t n, struct dc_err *err)
 {
-    Decant__V1alpha1__AdoptBackupsRequest request =
-        DECANT__V1ALPHA1__ADOPT_BACKUPS_REQUEST__INIT;
-    Decant__V1alpha1__AdoptBackupsResponse *reply =
-        dc_msg_new(&decant__v1alpha1__adopt_backups_response__descriptor);
+    Decant__V1alpha1__SyncBackupsRequest request = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT;
+    Decant__V1alpha1__SyncBackupsResponse *reply =
+        dc_msg_new(&decant__v1alpha1__sync_backups_response__descriptor);
     dc_autojson json_t *all = json_array();
 
     request.owner = request.owner_name = words[0];
     request.schedule = words[1];
-    request.from = words + 2;
-    request.n_from = n - 2;
-    const int rc = dc_serve_adopt_backups(&o, &request, reply, err);
+    request.adopt_from = words + 2;
+    request.n_adopt_from = n - 2;
+    request.lists_releases = true;
+    request.limit = 1100;
+    const int rc = dc_serve_sync_backups(&o, &request, reply, err);
     for (size_t i = 0; i < reply->n_backups; i++) {
-        const Decant__V1alpha1__AdoptedBackup *b = reply->backups[i];
+        const Decant__V1alpha1__Backup *b = reply->backups[i];
 
         json_array_append_new(
             all, json_pack("{ss ss* sb so so}", "name", b->name, "manifests",
@@ -172,7 +174,7 @@ static int sync_backups(struct dc_push_object o, char **words, struct dc_err *er
     request.owner = request.owner_name = words[0];
     request.schedule = words[1];
     request.retention = &rules;
-    request.deletes = true;
+    request.deletes = request.lists_releases = true;
     request.limit = 1100;
     request.summary =
         (ProtobufCBinaryData){dc_file_read_at(fd, summary, sizeof summary, 0), summary};
@@ -192,8 +194,6 @@ static int sync_backups(struct dc_push_object o, char **words, struct dc_err *er
 static int run_command(const struct dc_push_object *o, const char *verb, char **words, size_t n,
                        struct dc_err *err)
 {
-    unsigned removed;
-
     if (n == 1 && (strcmp(verb, "put") == 0 || strcmp(verb, "create") == 0))
         return store_text(o, strcmp(verb, "create") == 0, words[0], err);
     if (strcmp(verb, "list") == 0 || strcmp(verb, "load") == 0)
@@ -208,10 +208,7 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
         return dc_push_lock_backup(o, words[0], err);
     if (n >= 1 && strcmp(verb, "remove-backup") == 0)
         return remove_backup(o, words[0], words[1], err);
-    if (strcmp(verb, "remove") != 0 || dc_push_remove_directory(o, &removed, err) != 0)
-        return -1;
-    printf("%u\n", removed);
-    return 0;
+    return -1;
 }
 
 int main(int argc, char **argv)

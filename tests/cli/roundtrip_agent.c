@@ -89,11 +89,10 @@ static void begin_export(struct exporting *x, const char *volume,
 
 static const json_t *report_export(struct exporting *x, json_t *export)
 {
-    Decant__V1alpha1__FillStatus *listed = call_list_one(&x->f, ID);
+    Decant__V1alpha1__ExportStatus *reported = get_export(&x->f, ID);
+    const json_t *status = record_export_status(export, reported);
 
-    assert_non_null(listed);
-    const json_t *status = report_listed(export, listed);
-    free_status(listed);
+    free_export(reported);
     return status;
 }
 

@@ -12,7 +12,6 @@
 
 #include <cmocka.h>
 
-#include "rpc/legacy_export.h"
 #include "rpc/msg.h"
 #include "unit/exports/report_fixture.h"
 
@@ -26,7 +25,7 @@ Decant__V1alpha1__StartExportRequest *make_push_request(const json_t *export,
     return dc_msg_copy(&push.request.base);
 }
 
-const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *listed)
+const json_t *record_export_status(json_t *export, const Decant__V1alpha1__ExportStatus *status)
 {
     const bool serves = !dc_ex_destination(export);
     struct dc_ex_memory memory = {0};
@@ -34,10 +33,8 @@ const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *
                                   .memory = &memory,
                                   .agent.address = "127.0.0.1",
                                   .plan.phase = serves ? DC_EX_READY : DC_EX_RUNNING};
-    Decant__V1alpha1__ExportStatus status;
 
-    dc_export_status_from_legacy(listed, serves, &status);
-    dc_ex_record_transfer(&memory, &status, 1);
+    dc_ex_record_transfer(&memory, status, 1);
     volume.observed.stored_s = memory.transfer.done_s;
     if (serves)
         return report_serve(export, NULL, &volume, 1, "https://gateway.example");

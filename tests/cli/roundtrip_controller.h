@@ -10,5 +10,6 @@
  */
 Decant__V1alpha1__StartExportRequest *make_push_request(const json_t *export,
                                                         const struct dc_credentials *login);
-/* Updates the export's status from the agent's listing, and returns that status. */
-const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *listed);
+/* Updates the export's status from the agent's report, and returns that status. */
+const json_t *record_export_status(json_t *export,
+                                   const Decant__V1alpha1__ExportStatus *status);

@@ -309,26 +309,33 @@ void ignores_objects_with_forged_names_and_labels(void)
 
 /*
  * Version 0.1 has left a backup without a marker, a running child export, and a status without
- * a deadline. The agents are upgraded last.
+ * a deadline. The schedule waits for the agents, which are upgraded last.
  */
 void continues_a_schedule_of_an_earlier_release(void)
 {
     const json_t *schedule = create_schedule("shop", "db", "@hourly"),
                  *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 1");
 
-    sim_bucket_is.released = true;
     sim_allow_faults(false);
     const char *first = store_next(export, schedule, (struct snapshot){0});
-    assert_int_equal(sim_bucket_count(sim_text("%s/.decant-owner", folder_of(first))), 0);
     const char *second = take_scheduled(schedule, (struct snapshot){0});
     sim_await(sim_attached_exports() == 2);
     sim_stop_controller();
+    sim_bucket_is.released = true;
+    sim_bucket_erase(sim_text("%s/.decant-owner", folder_of(first)));
+    sim_bucket_erase(sim_text("%s/.decant-owner", folder_of(second)));
+    sim_restart_exports("node-1");
+    sim_restart_exports("node-2");
     sim_patch_status(export, "{backupDeadline: null, lastBackupTime: null, storing: null}");
     sim_allow_faults(true);
     sim_start_controller(NULL);
-    sim_await(has_backup(export, second) && export_is(export, "Scheduled", "AgentOutdated"));
+    sim_run_for(10 * SIM_MINUTE);
+    sim_await(export_says(export, "finish the upgrade"));
+    assert_int_equal(sim_bucket_count(folder_of(second)), 0);
+    assert_non_null(sim_bucket_recover(folder_of(first), "data"));
     sim_bucket_is.released = false;
-    sim_await(count_backups(export) == 1 && sim_bucket_count(folder_of(first)) == 0);
+    sim_within(SIM_HOUR, has_backup(export, second) && count_backups(export) == 1 &&
+                             sim_bucket_count(folder_of(first)) == 0);
 }
 
 static bool has_old_crd;

@@ -210,18 +210,12 @@ static void a_read_back_is_progress(void)
     end_pushes();
 }
 
-static void an_old_agent_may_read_back_for_days(void)
+/* Agents up to 0.5.0 report only the phase. */
+static void a_read_back_without_progress_is_abandoned(void)
 {
     begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING);
-    assert_false(is_abandoned_within(60));
-
-    /* A push that keeps failing and starting over counts as stuck. */
-    for (int i = 0; i < 2; i++) {
-        push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING;
-        assert_int_equal(is_abandoned_within(16), i == 1);
-        push.phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING;
-        assert_int_equal(is_abandoned_within(4), i == 1);
-    }
+    assert_false(is_abandoned_within(22));
+    assert_true(is_abandoned_within(4));
     end_pushes();
 }
 
@@ -513,7 +507,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(each_request_is_stored_once, 6),
     SCENARIO(a_request_that_fails_stops_no_other, 1),
     SCENARIO(a_read_back_is_progress, 1),
-    SCENARIO(an_old_agent_may_read_back_for_days, 1),
+    SCENARIO(a_read_back_without_progress_is_abandoned, 1),
     SCENARIO(a_queued_backup_says_why_and_is_kept, 1),
     SCENARIO(a_suspended_copy_ignores_its_request, 1),
     SCENARIO(a_hold_keeps_what_the_backup_needs, 6),

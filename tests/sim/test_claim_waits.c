@@ -118,10 +118,10 @@ static void keep_link_until_agent_upgrade(void)
     sim_serve_calls(require_plain_url);
     const json_t *claim = create_claim("disk", create_one_time_import(), "");
 
-    sim_await(is_waiting_for(claim, "NotPossibleNow"));
-    sim_await(!sim_is_calm() || has_event(claim, "NotPossibleNow", "upgrade it"));
+    sim_await(is_waiting_for(claim, "InvalidSource"));
     assert_int_equal(sim_source(URL)->fills, 0);
     sim_serve_calls(NULL);
+    sim_patch(claim, "{metadata: {annotations: {'" DC_ANNOTATION_RETRY "': again}}}");
     await_filled(claim, URL);
 }
 

@@ -437,15 +437,13 @@ static void backs_up_a_workload(void)
     assert_string_equal(sim_bucket_recover(BUCKET "/db", "logs"), "shop-monday-logs");
 }
 
-static void compete_for_a_folder(bool at_once)
+static void two_pushes_compete_for_one_prefix(void)
 {
     prepare_backups("shop");
     prepare_backups("test");
     const json_t *first = back_up("shop", "monday", "db");
-
-    if (!at_once)
-        sim_await(export_is(first, "Succeeded", "Pushed"));
     const json_t *second = back_up("test", "monday", "db");
+
     sim_await(sim_bucket_recover(BUCKET "/db", "data"));
     const bool first_wins =
         is_text(sim_bucket_recover(BUCKET "/db", "data"), "shop-monday-data");
@@ -455,52 +453,42 @@ static void compete_for_a_folder(bool at_once)
               export_says(loser, "already contains a complete backup"));
 }
 
-static void two_pushes_compete_for_one_prefix(void)
-{
-    compete_for_a_folder(true);
-}
-
-static void agents_of_an_earlier_release_push(void)
+static void exports_wait_for_outdated_agents(void)
 {
     sim_bucket_is.released = true;
-    compete_for_a_folder(false);
-}
-
-/*
- * The prefix has no owner marker. Its volumes keep other exports out, and its manifests do not
- * block the export itself.
- */
-static void agents_of_an_earlier_release_complete_a_backup(void)
-{
-    sim_bucket_is.released = true;
-    sim_bucket_is.unreachable = "StoreObject";
     prepare_backups("shop");
-    prepare_backups("test");
-    const json_t *first = back_up("shop", "monday", "db");
+    sim_create_filled_claim("shop", "disk", "monday");
+    sim_create_filled_claim("shop", "other", "tuesday");
+    const json_t *backup = back_up("shop", "monday", "db");
+    const json_t *push = create_export("shop", "push", CLAIM, "disk", to_bucket("disk.zst"));
+    const json_t *download = create_export("shop", "out", CLAIM, "other", "");
 
-    sim_await(dc_json_bool(sim_latest(first), "status.push.storingManifests"));
-    const json_t *second = back_up("test", "monday", "db");
-    sim_await(export_is(second, "Pending", "FolderTaken") &&
-              export_says(second, "from another writer"));
-    sim_bucket_is.unreachable = NULL;
-    sim_await(sim_bucket_read(BUCKET "/db/manifests.yaml"));
-    sim_stop_controller();
-    assert_false(export_is(first, "Succeeded", "Pushed"));
-    sim_start_controller(NULL);
-    sim_await(export_is(first, "Succeeded", "Pushed"));
-    assert_null(dc_json_at(sim_latest(first), "status.push.storingManifests"));
+    sim_run_for(10 * SIM_MINUTE);
+    sim_await(export_is(backup, "Pending", "AgentOutdated"));
+    sim_await(export_is(push, "Pending", "AgentOutdated"));
+    sim_await(export_is(download, "Pending", "AgentOutdated"));
+    assert_int_equal(sim_bucket_count(BUCKET), 0);
+    sim_bucket_is.released = false;
+    sim_within(SIM_HOUR, export_is(backup, "Succeeded", "Pushed") &&
+                             export_is(push, "Succeeded", "Pushed") &&
+                             serves(download, "tuesday"));
+    assert_non_null(sim_bucket_read(BUCKET "/db/.decant-owner"));
 }
 
-static void agents_of_an_earlier_release_serve_downloads(void)
+/* The controller cannot follow this push, so it must not leave it running unprotected. */
+static void stops_the_push_of_an_outdated_agent(void)
 {
-    sim_bucket_is.released = true;
     sim_create_filled_claim("shop", "disk", "monday");
-    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+    give_login("shop");
+    sim_bucket_is.push_ms = SIM_DAY;
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", to_bucket("disk.zst"));
 
-    sim_await(serves(export, "monday"));
-    assert_true(export_says(export, "the node agent is an older version"));
+    sim_await(export_is(export, "Running", "Pushing"));
+    sim_bucket_is.released = true;
+    sim_await(export_is(export, "Pending", "AgentOutdated") && sim_attached_exports() == 0);
     sim_bucket_is.released = false;
-    sim_await(serves(export, "monday") && !export_says(export, "older version"));
+    sim_bucket_is.push_ms = SIM_SECOND;
+    sim_within(SIM_HOUR, export_is(export, "Succeeded", "Pushed"));
 }
 
 /* --- VirtualMachineExports --- */
@@ -684,9 +672,8 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(leaves_an_available_volume, .max_runs = 1),
     WITH_AGENTS(refuses_an_unpopulated_copy, .max_runs = 1),
     WITH_AGENTS(two_pushes_compete_for_one_prefix, .max_runs = 8),
-    WITH_AGENTS(agents_of_an_earlier_release_push, .max_runs = 8),
-    WITH_AGENTS(agents_of_an_earlier_release_complete_a_backup, .max_runs = 1),
-    WITH_AGENTS(agents_of_an_earlier_release_serve_downloads, .max_runs = 3),
+    WITH_AGENTS(exports_wait_for_outdated_agents, .max_runs = 3),
+    WITH_AGENTS(stops_the_push_of_an_outdated_agent, .max_runs = 3),
     WITH_AGENTS(locks_a_backup, .max_runs = 4),
     WITH_AGENTS(released_agents_lock_nothing, .max_runs = 1),
     WITH_AGENTS(retention_waits_for_locks, .max_runs = 1),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/object.c - stores small objects, and reserves and deletes backup directories. */
+/* push/object.c - stores small objects, and reserves and locks backup directories. */
 #include "push/object.h"
 
 #include <stdbool.h>
@@ -178,49 +178,10 @@ int dc_push_reserve_directory(const struct dc_push_object *o,
     return dc_owner_reserve(&f, o->store->name, &as, ret, err);
 }
 
-int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
-                          struct dc_removed *ret, struct dc_err *err)
-{
-    const struct dc_store_directory f = dc_store_get_directory(o->store);
-    struct dc_removal as = *wanted;
-
-    as.is_locked |= o->lock.until_s > 0;
-    return dc_owner_remove(&f, o->store->name, &as, ret, err);
-}
-
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err)
 {
     struct dc_store_directory f = dc_store_get_directory(o->store);
 
     return dc_lock_begin(&f, &o->lock, err) == 0 ? dc_owner_lock(&f, o->store->name, owner, err)
                                                  : -1;
-}
-
-struct directory_removal {
-    struct dc_store_directory directory;
-    unsigned count;
-};
-
-static int remove_listed(void *arg, const struct dc_object *o, struct dc_err *err)
-{
-    struct directory_removal *e = arg;
-
-    if (!dc_directory_is_plain_name(o->name))
-        return 0; /* Decant did not create this object. */
-    e->count++;
-    return dc_directory_remove_object(&e->directory, o->name, err);
-}
-
-int dc_push_remove_directory(const struct dc_push_object *o, unsigned *ret, struct dc_err *err)
-{
-    struct directory_removal e = {.directory = dc_store_get_directory(o->store)};
-
-    if (!o->store->path[o->store->bucket_len])
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s has no parent directory",
-                       dc_directory_object_path(&e.directory, o->store->name));
-    if (dc_directory_remove_object(&e.directory, o->store->name, err) != 0 ||
-        dc_directory_list(&e.directory, "", remove_listed, &e, err) != 0)
-        return -1;
-    *ret = e.count;
-    return 0;
 }

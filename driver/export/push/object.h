@@ -11,8 +11,7 @@
 struct dc_push_object {
     struct dc_store *store;
     /*
-     * The lock for written objects. Any non-zero date also makes reserving and removing treat
-     * the directory as locked.
+     * The lock for written objects. Any non-zero date also marks the directory as locked.
      */
     struct dc_object_lock lock;
 };
@@ -32,18 +31,10 @@ int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t le
 int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_err *err);
 
 /*
- * Deletes the object, if it exists, and then every other object with a plain name in its
- * directory. *ret counts the latter. For controllers that predate ownership markers.
- */
-int dc_push_remove_directory(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
-
-/*
  * For these functions, the object is the directory's ownership marker. See
  * push/directory_ownership.h.
  */
 int dc_push_reserve_directory(const struct dc_push_object *o,
                               const struct dc_reservation *wanted,
                               struct dc_directory_owner *ret, struct dc_err *err);
-int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
-                          struct dc_removed *ret, struct dc_err *err);
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err);

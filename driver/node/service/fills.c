@@ -14,7 +14,6 @@
 #include "node/service/service.h"
 #include "node/volume.h"
 #include "rpc/fill_error.h"
-#include "rpc/legacy_export.h"
 #include "rpc/msg.h"
 
 #define FILL_ID_HINT "expected 1 to %d letters, digits, '-', '_' or '.', not starting with '.'"
@@ -322,24 +321,17 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     return rc;
 }
 
-static int start_export(struct dc_agent *agent, struct dc_rpc_call *call,
-                        const Decant__V1alpha1__StartExportRequest *msg,
-                        ProtobufCMessage *reply, struct dc_err *err)
-{
-    struct dc_request *req;
-
-    if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0)
-        return dc_fail_known_method(err);
-    if (dc_request_new_export(msg, dc_agent_is_worker(agent), &req, err) != 0)
-        return -1;
-    return start_job(agent, call, req, reply, err);
-}
-
 static int on_start_export(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                            ProtobufCMessage *reply, struct dc_err *err)
 {
-    if (start_export(service, call, (const Decant__V1alpha1__StartExportRequest *)msg, reply,
-                     err) != 0)
+    const Decant__V1alpha1__StartExportRequest *export =
+        (const Decant__V1alpha1__StartExportRequest *)msg;
+    struct dc_agent *agent = service;
+    struct dc_request *req;
+
+    if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0 ||
+        dc_request_new_export(export, dc_agent_is_worker(agent), &req, err) != 0 ||
+        start_job(agent, call, req, reply, err) != 0)
         return dc_fail_known_method(err);
     return 0;
 }
@@ -350,14 +342,8 @@ static int on_start_fill(void *service, struct dc_rpc_call *call, const Protobuf
     const Decant__V1alpha1__StartFillRequest *fill =
         (const Decant__V1alpha1__StartFillRequest *)msg;
     struct dc_agent *agent = service;
-    struct dc_export_request_view export;
     struct dc_request *req;
 
-    if (fill->lend && fill->lend->export) {
-        if (dc_export_request_from_legacy(fill, &export, err) != 0)
-            return dc_wrap(err, "StartFill");
-        return start_export(agent, call, &export.request, reply, err);
-    }
     if (dc_request_new(fill, dc_agent_is_worker(agent), &req, err) != 0)
         return -1;
     dc_address_policy_apply(&agent->policy, &req->source);
@@ -528,7 +514,6 @@ const struct dc_rpc_method *dc_node_methods(void)
     static const struct dc_rpc_method methods[] = {
         {.name = "StartFill", .unary = on_start_fill},
         {.name = "StartExport", .unary = on_start_export},
-        {.name = "WatchFill", .stream = dc_node_watch},
         {.name = "WatchFills", .stream = dc_node_watch_all},
         {.name = "WatchConnections", .stream = dc_node_watch_connections},
         {.name = "AnswerConnection", .unary = dc_node_answer_connection, .quick = true},
@@ -541,13 +526,10 @@ const struct dc_rpc_method *dc_node_methods(void)
         {.name = "StoreObject", .unary = on_bucket_call},
         {.name = "LoadObject", .unary = on_bucket_call},
         {.name = "StoreLockedObject", .unary = on_bucket_call},
-        {.name = "RemoveObjects", .unary = on_bucket_call},
         {.name = "ReserveFolder", .unary = on_bucket_call},
-        {.name = "AdoptBackups", .unary = on_bucket_call},
         {.name = "SyncBackups", .unary = on_bucket_call},
         {.name = "FindBackup", .unary = on_bucket_call},
         {.name = "ExtendLocks", .unary = on_bucket_call},
-        {.name = "RemoveBackup", .unary = on_bucket_call},
         {0},
     };
 

@@ -8,8 +8,6 @@
  * handovers.c and bucket_objects.c.
  */
 const struct dc_rpc_method *dc_node_methods(void);
-int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                  struct dc_err *err);
 int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                       struct dc_err *err);
 int dc_node_watch_connections(void *service, struct dc_rpc_call *call,

@@ -15,7 +15,6 @@
 #include "node/fill/disk_file_backup.h"
 #include "node/service/service.h"
 #include "rpc/fill_error.h"
-#include "rpc/legacy_export.h"
 #include "rpc/msg.h"
 
 #define FILL(name)   DECANT__V1ALPHA1__FILL_PHASE__##name
@@ -175,7 +174,7 @@ char *dc_checkpoint_report(struct dc_agent *agent, const struct dc_job *job)
     return dc_steal(text);
 }
 
-/* Returns false if out of memory. */
+/* Adds the fields that an export lacks. Returns false if out of memory. */
 static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatus *ret)
 {
     struct dc_fill_progress *now = &p->now.progress;
@@ -183,11 +182,6 @@ static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatu
     struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
     char note[DC_LEFT_OUT_SIZE];
 
-    decant__v1alpha1__fill_status__init(ret);
-    ret->fill_id = borrow_text(job->record.fill_id);
-    ret->generation = job->record.generation;
-    ret->phase = p->now.phase;
-    ret->error = p->error;
     ret->total_bytes = now->total;
     ret->image_bytes = now->image;
     ret->pulled_bytes = now->pulled;
@@ -238,19 +232,18 @@ Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
                                                  const struct dc_job *job)
 {
     DC_AUTO(free_parts) struct message_storage p = {.agent = agent, .job = job};
-    Decant__V1alpha1__ExportStatus export;
-    struct dc_legacy_status_view view;
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
 
     if (!read_job(&p))
         return NULL;
-    if (job->kind == DC_JOB_EXPORT) {
-        describe_export(&p, &export);
-        dc_export_status_to_legacy(&export, &view);
-    } else if (!describe_fill(&p, &view.status)) {
+    status.fill_id = borrow_text(job->record.fill_id);
+    status.generation = job->record.generation;
+    status.phase = p.now.phase;
+    status.error = p.error;
+    status.waiting = p.now.waiting;
+    status.change = p.now.change;
+    status.elapsed_ms = (uint32_t)DC_MIN(p.now.elapsed_ms, UINT32_MAX);
+    if (job->kind != DC_JOB_EXPORT && !describe_fill(&p, &status))
         return NULL;
-    }
-    view.status.waiting = p.now.waiting;
-    view.status.change = p.now.change;
-    view.status.elapsed_ms = (uint32_t)DC_MIN(p.now.elapsed_ms, UINT32_MAX);
-    return dc_msg_copy(&view.status.base);
+    return dc_msg_copy(&status.base);
 }

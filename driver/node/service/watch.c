@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/service/watch.c - WatchFill and WatchFills, which stream the status of one or all jobs.
+ * node/service/watch.c - WatchFills, which streams the status of all jobs.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,91 +10,6 @@
 #include "decant/cleanup.h"
 #include "node/jobs/table.h"
 #include "node/service/service.h"
-
-/* --- WatchFill --- */
-
-/* Minimum interval between progress updates. Phase changes are sent immediately. */
-#define PACE_MS 200u
-/*
- * Each watch occupies a server thread and one of the 128 streams of the controller's
- * connection. A quarter of those stay free for other calls. Controllers that use WatchFills are
- * unaffected.
- */
-#define FILL_WATCHERS_MAX 96
-
-static int send_status(struct dc_agent *agent, struct dc_rpc_call *call,
-                       const struct dc_job *job, struct dc_err *err)
-{
-    Decant__V1alpha1__FillStatus *status = dc_fill_status_new(agent, job);
-
-    if (!status)
-        return dc_fail(err, DC_NO_MEMORY, 0, "status");
-    int rc = dc_rpc_send(call, &status->base, err);
-    decant__v1alpha1__fill_status__free_unpacked(status, NULL);
-    return rc;
-}
-
-/*
- * Waits until the phase changes, or until something else has changed and PACE_MS have passed.
- */
-static void await_fill_change(struct dc_agent *agent, struct dc_rpc_call *call,
-                              const struct dc_job *job, const struct dc_job_status *told)
-{
-    uint64_t earliest = dc_clock_ns() + PACE_MS * DC_NS_PER_MS;
-    struct dc_job_status v = *told;
-
-    while (v.phase == told->phase && !dc_rpc_cancelled(call) &&
-           !dc_table_stopping(agent->table)) {
-        if (v.version != told->version && dc_clock_ns() >= earliest)
-            return;
-        dc_job_wait(agent->table, job, v.version, PACE_MS);
-        dc_job_get_status(agent->table, job, &v);
-    }
-}
-
-static int watch_fill(struct dc_agent *agent, struct dc_rpc_call *call,
-                      const struct dc_job *job, struct dc_err *err)
-{
-    struct dc_job_status v;
-
-    for (;;) {
-        dc_job_get_status(agent->table, job, &v);
-        if (send_status(agent, call, job, err) != 0)
-            return -1;
-        if (dc_phase_ended(v.phase))
-            return 0;
-        await_fill_change(agent, call, job, &v);
-        if (dc_rpc_cancelled(call))
-            return dc_fail(err, DC_CANCELLED, 0, "the watcher has disconnected");
-        if (dc_table_stopping(agent->table))
-            return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is stopping");
-    }
-}
-
-int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                  struct dc_err *err)
-{
-    const Decant__V1alpha1__WatchFillRequest *req =
-        (const Decant__V1alpha1__WatchFillRequest *)msg;
-    struct dc_agent *agent = service;
-    struct dc_job *job = dc_table_find(agent->table, req->fill_id);
-    int rc;
-
-    if (!job)
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "no fill %s on this node: it was never started here, or is released",
-                       req->fill_id);
-    if (atomic_fetch_add(&agent->watchers, 1) < FILL_WATCHERS_MAX)
-        rc = watch_fill(agent, call, job, err);
-    else
-        rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d fills are being watched already",
-                     FILL_WATCHERS_MAX);
-    atomic_fetch_sub(&agent->watchers, 1);
-    dc_job_unref(agent->table, job);
-    return rc;
-}
-
-/* --- WatchFills --- */
 
 /*
  * Urgent changes (a fill is added, changes phase or is removed) are sent promptly, in small
@@ -260,11 +175,11 @@ int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMe
     (void)msg;
     if (!jobs)
         return dc_fail(err, DC_NO_MEMORY, 0, "watch of all fills");
-    if (atomic_fetch_add(&agent->all_watchers, 1) < WATCHERS_MAX)
+    if (atomic_fetch_add(&agent->watchers, 1) < WATCHERS_MAX)
         rc = watch_fills(&w, err);
     else
         rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d clients are already watching all fills",
                      WATCHERS_MAX);
-    atomic_fetch_sub(&agent->all_watchers, 1);
+    atomic_fetch_sub(&agent->watchers, 1);
     return rc;
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/backups.c - FindBackup, and AdoptBackups for older controllers. */
+/* node/tasks/backups.c - FindBackup, which selects the backup to restore. */
 #include "node/tasks/backups.h"
 
 #include <stdlib.h>
 
 #include "base/text/secret_text.h"
-#include "catalogue/adoption.h"
 #include "catalogue/choose_backup.h"
 #include "chain/losses.h"
 #include "node/tasks/tasks.h"
@@ -94,58 +93,4 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
         dc_msg_text(&to->compression, compression, err) != 0)
         return -1;
     return dc_msg_text(&to->name, b->name, err);
-}
-
-/* --- AdoptBackups --- */
-
-/*
- * Adds a backup to the response, from which the controller decides what to delete. A damaged or
- * suspect backup lists all its volumes as missing, so that it never counts as good.
- */
-static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
-                       Decant__V1alpha1__AdoptBackupsResponse *to, struct dc_err *err)
-{
-    Decant__V1alpha1__AdoptedBackup *m =
-        dc_msg_new(&decant__v1alpha1__adopted_backup__descriptor);
-    dc_autojson json_t *last_copies = dc_backup_list_last_copies(c, b);
-    const bool is_bad = dc_backup_describe_damage(b)[0] || b->verdict.is_suspect || b->is_newer;
-
-    if (m)
-        to->backups[to->n_backups++] = m; /* Counted entries are freed with the reply. */
-    if (!m || !last_copies)
-        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    if (dc_backup_check_access(b, err) != 0)
-        return dc_wrap(err, "adopt %s", b->name);
-    m->stored_bytes = b->bytes;
-    m->completion_time = b->stored_s;
-    m->continues = dc_catalogue_is_mid_chain(c, b);
-    if (dc_msg_text(&m->name, b->name, err) != 0 ||
-        dc_msg_text(&m->manifests, b->has_manifests ? dc_backup_manifests_name(b) : "", err) !=
-            0 ||
-        dc_names_to_field(is_bad ? b->volumes : b->missing, &m->n_missing_volumes,
-                          &m->missing_volumes, err) != 0)
-        return -1;
-    return dc_names_to_field(last_copies, &m->n_last_copy_of, &m->last_copy_of, err);
-}
-
-int dc_serve_adopt_backups(struct dc_push_object *o, const void *request, void *reply,
-                           struct dc_err *err)
-{
-    const Decant__V1alpha1__AdoptBackupsRequest *req = request;
-    const struct dc_adoption wanted = {req->owner, req->owner_name, req->schedule,
-                                       DC_NAMES_OF(req, from), DC_NAMES_OF(req, listed)};
-    const struct dc_store_directory top = dc_store_get_directory(o->store);
-    Decant__V1alpha1__AdoptBackupsResponse *to = reply;
-    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
-
-    if (!req->owner[0] || !req->schedule[0])
-        return dc_fail(err, DC_BAD_INPUT, 0, "expected an owner and a schedule");
-    if (dc_catalogue_list(&top, NULL, &c, err) != 0 || dc_catalogue_read_all(&c, err) != 0 ||
-        dc_catalogue_adopt(&c, &wanted, err) != 0 ||
-        dc_msg_list(c.n, (void *)&to->backups, err) != 0)
-        return -1;
-    dc_catalogue_foreach (&c, b)
-        if (b->is_ours && add_adopted(&c, b, to, err) != 0)
-            return -1;
-    return 0;
 }

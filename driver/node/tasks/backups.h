@@ -16,8 +16,6 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
 /* backups.c */
 int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *reply,
                          struct dc_err *err);
-int dc_serve_adopt_backups(struct dc_push_object *o, const void *request, void *reply,
-                           struct dc_err *err);
 
 /*
  * Copies a JSON array of strings to a repeated protobuf field. DC_NAMES_OF() wraps such a field

@@ -77,15 +77,6 @@ static int load_object(struct dc_push_object *o, const void *request, void *repl
     return 0;
 }
 
-static int remove_objects(struct dc_push_object *o, const void *request, void *reply,
-                          struct dc_err *err)
-{
-    Decant__V1alpha1__RemoveObjectsResponse *to = reply;
-
-    (void)request;
-    return dc_push_remove_directory(o, &to->removed, err);
-}
-
 static int reserve_folder(struct dc_push_object *o, const void *request, void *reply,
                           struct dc_err *err)
 {
@@ -126,23 +117,6 @@ static int extend_locks(struct dc_push_object *o, const void *request, void *rep
     return dc_push_lock_backup(o, req->owner, err);
 }
 
-static int remove_backup(struct dc_push_object *o, const void *request, void *reply,
-                         struct dc_err *err)
-{
-    const Decant__V1alpha1__RemoveBackupRequest *req = request;
-    Decant__V1alpha1__RemoveBackupResponse *to = reply;
-    const struct dc_removal wanted = {
-        .owner = req->owner, .unmarked = req->unmarked, .unmarked_bytes = req->unmarked_bytes};
-    struct dc_removed removed;
-
-    if (dc_push_remove_backup(o, &wanted, &removed, err) != 0)
-        return -1;
-    to->removed = removed.count;
-    to->locked_until = removed.locked_until_s;
-    to->held = removed.held;
-    return dc_msg_text(&to->kept, removed.keep_reason, err);
-}
-
 #define METHOD(name, object)                         \
     &decant__v1alpha1__##name##_request__descriptor, \
         &decant__v1alpha1__##name##_response__descriptor, object
@@ -155,11 +129,8 @@ static const struct method {
 } methods[] = {
     {METHOD(store_object, "to"), store_object},
     {METHOD(load_object, "from"), load_object},
-    {METHOD(remove_objects, "folder"), remove_objects},
     {METHOD(reserve_folder, "mark"), reserve_folder},
     {METHOD(extend_locks, "mark"), extend_locks},
-    {METHOD(remove_backup, "mark"), remove_backup},
-    {METHOD(adopt_backups, "mark"), dc_serve_adopt_backups},
     {METHOD(sync_backups, "mark"), dc_serve_sync_backups},
     {METHOD(find_backup, "mark"), dc_serve_find_backup},
 };

@@ -192,15 +192,14 @@ static int find_owned_backups(struct sync *s, struct dc_err *err)
 /* --- Holds and restore test results --- */
 
 /*
- * Returns whether the hold on b may be removed. If the controller is able to request releases,
- * it must have requested this one: a cluster that was restored from an etcd snapshot does not
- * know of later holds, but has not released them.
+ * Returns whether the controller has asked to remove the hold on b. Omitting the hold is not
+ * enough, because a cluster that was restored from an etcd snapshot does not know later holds.
  */
 static bool is_released(const struct sync *s, const struct dc_backup *b)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
 
-    return !s->req->lists_releases || (known && known->release);
+    return known && known->release;
 }
 
 /*
@@ -248,7 +247,7 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
         if (dc_owner_remove(&directory, DC_BACKUP_HOLD,
                             &(struct dc_removal){.owner = wanted.owner}, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
-        if (removed.keep_reason[0] && b->is_ours && s->req->lists_releases &&
+        if (removed.keep_reason[0] && b->is_ours &&
             release_adopted_hold(&directory, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
         b->held = removed.keep_reason[0];
@@ -513,6 +512,9 @@ static int parse_request(struct sync *s, struct dc_err *err)
 
     if (!s->req->owner[0] || !s->req->schedule[0] || s->req->limit == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "expected an owner, a schedule and a limit");
+    if (!s->req->lists_releases)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "decant-controller is too old for this agent; finish the upgrade");
     s->known_names = calloc(s->req->n_known + 1, sizeof *s->known_names);
     if (!s->known_names)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");

@@ -37,7 +37,7 @@ int dc_checksum_file_read(const struct dc_sandbox_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err);
 
-/* --- bucket_objects.c: StoreObject, ReserveFolder, RemoveBackup and other bucket RPCs --- */
+/* --- bucket_objects.c: StoreObject, ReserveFolder, SyncBackups and other bucket RPCs --- */
 
 extern const struct dc_task dc_objects_task;
 

@@ -194,23 +194,6 @@ static void handle_export_end_response(struct dc_entry *e, const struct dc_err *
     (void)dc_text_set(&f->export_message, err->msg);
 }
 
-/*
- * Explains why an old agent rejects singleRequest. Such an agent sees no URL, and so has not
- * used up the one-time link; the fill is retried until the agent is upgraded.
- */
-static struct dc_err explain_start_error(const struct dc_entry *e, const struct dc_err *err)
-{
-    struct dc_err explained = {0};
-
-    if (!e->last.single_request || err->kind != DC_BAD_INPUT)
-        return *err;
-    (void)dc_fail(&explained, DC_PRECONDITION, 0,
-                  "the agent rejected the request (%.200s). If decant-node is older than the "
-                  "controller, upgrade it to use singleRequest",
-                  err->msg);
-    return explained;
-}
-
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer)
 {
     struct dc_entry *e = run->entry;
@@ -234,19 +217,12 @@ void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_a
     } else {
         if (answer->reply)
             dc_fill_on_status(run->claims, e, (const void *)answer->reply);
-        /*
-         * Old agents reject a request without a volume, so provide one. If the error had
-         * another cause, the next request reports it again.
-         */
-        if (e->last.without_volume && answer->err.kind == DC_BAD_INPUT)
-            e->fill.use = DC_USE_WANTS;
         if (answer->reply)
             e->fill.renew_ms = e->secrets.values.renew_ms;
         if (answer->reply && !e->last.without_volume)
             e->unwritten[0] = '\0';
         dc_secrets_forget(&e->secrets);
-        const struct dc_err err = explain_start_error(e, &answer->err);
-        dc_fill_handle_start_result(e, &err);
+        dc_fill_handle_start_result(e, &answer->err);
     }
 }
 
@@ -519,7 +495,6 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     /* Reset the status sequence number, because this may be a different agent. */
     run->entry->fill.change = 0;
     run->entry->fill.starting = true;
-    run->entry->last.single_request = dc_source_is_single_request(spec);
     dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
     return 0;
 }
@@ -686,7 +661,6 @@ void dc_run_start_fill(struct dc_action_run *run)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_FILL);
     dc_fill_begin(e, temporary_pvc->uid, generation);
     e->last.without_volume = run->action->without_volume;
-    e->last.single_request = false;
     if (!dc_observation_source_spec(s))
         dc_fail(
             &err, DC_CORRUPT, 0,

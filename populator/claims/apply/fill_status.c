@@ -209,9 +209,6 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
 
 /* --- Streams --- */
 
-/* The polling interval and the timeout for agents that lack WatchFills. */
-#define POLL_MS  500u
-#define REPLY_MS 10000u
 /* How long a stream without subscribers stays open. */
 #define IDLE_MS 30000u
 
@@ -220,14 +217,10 @@ struct dc_fill_stream {
     char address[64], worker[DC_UID_SIZE]; /* `worker` is "" for a node agent. */
     int port;
     struct dc_agent_call *call; /* The running call, or NULL. */
-    bool polls;                 /* The agent lacks WatchFills, and is polled. */
-    bool listed;                /* The current poll has received a response. */
-    struct dc_loop_timer timer; /* Starts the next poll, or closes an idle stream. */
+    struct dc_loop_timer timer; /* Closes an idle stream. */
     struct dc_entry *first;     /* The list of subscribed entries. */
     struct dc_fill_stream *next;
 };
-
-static void open_stream(struct dc_fill_stream *s);
 
 static struct dc_loop *get_loop(const struct dc_fill_stream *s)
 {
@@ -298,8 +291,7 @@ static void store_statuses(const struct dc_fill_stream *s,
     for (size_t i = 0; i < n; i++) {
         struct dc_entry *e = find_entry(s, fills[i]->fill_id);
 
-        /* Ignore a polled list that may be older than the response to StartFill. */
-        if (!e || (s->polls && !e->fill.is_unreported))
+        if (!e)
             continue;
         e->fill.is_unreported = false;
         dc_fill_on_status(s->claims, e, fills[i]);
@@ -337,17 +329,6 @@ static void on_update(void *arg, const ProtobufCMessage *msg)
         fail_unreported_fills(s);
 }
 
-static void on_list(void *arg, const ProtobufCMessage *msg)
-{
-    const Decant__V1alpha1__ListFillsResponse *r =
-        (const Decant__V1alpha1__ListFillsResponse *)msg;
-    struct dc_fill_stream *s = arg;
-
-    s->listed = true;
-    store_statuses(s, r->fills, r->n_fills);
-    fail_unreported_fills(s);
-}
-
 /* --- The gRPC call --- */
 
 static void fail_all_subscribers(struct dc_fill_stream *s, const struct dc_err *err)
@@ -371,57 +352,31 @@ static void on_done(void *arg, const struct dc_err *err)
     struct dc_fill_stream *s = arg;
 
     s->call = NULL;
-    if (!s->polls && err->kind == DC_UNSUPPORTED) {
-        s->polls = true;
-        open_stream(s);
-        return;
-    }
-    if (s->polls && s->listed) {
-        dc_loop_timer_arm(get_loop(s), &s->timer, POLL_MS);
-        return;
-    }
     fail_all_subscribers(s, err);
-    stream_free(s); /* The next fill tries WatchFills again. */
-}
-
-static int start_call(struct dc_fill_stream *s, struct dc_err *err)
-{
-    Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
-    Decant__V1alpha1__ListFillsRequest list = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
-    const struct dc_agent_events events = {.message = s->polls ? on_list : on_update,
-                                           .done = on_done,
-                                           .arg = s,
-                                           .stream = !s->polls};
-    const struct dc_agent_pod pod = get_stream_pod(s);
-
-    s->listed = false;
-    for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
-        e->fill.is_unreported = true;
-    return s->polls ? dc_agents_call(s->claims->agents, &pod, "ListFills", &list.base, REPLY_MS,
-                                     &events, &s->call, err)
-                    : dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0,
-                                     &events, &s->call, err);
+    stream_free(s);
 }
 
 static void open_stream(struct dc_fill_stream *s)
 {
+    Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
+    const struct dc_agent_events events = {
+        .message = on_update, .done = on_done, .arg = s, .stream = true};
+    const struct dc_agent_pod pod = get_stream_pod(s);
     struct dc_err err = {0};
 
-    if (start_call(s, &err) == 0)
+    for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
+        e->fill.is_unreported = true;
+    if (dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0, &events, &s->call,
+                       &err) == 0)
         return;
     err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
     fail_all_subscribers(s, &err);
     stream_free(s);
 }
 
-static void on_stream_timer(struct dc_loop_timer *t)
+static void close_idle_stream(struct dc_loop_timer *t)
 {
-    struct dc_fill_stream *s = dc_container_of(t, struct dc_fill_stream, timer);
-
-    if (!s->first)
-        stream_free(s);
-    else if (!s->call)
-        open_stream(s);
+    stream_free(dc_container_of(t, struct dc_fill_stream, timer));
 }
 
 /* --- For the reconciler --- */
@@ -440,7 +395,7 @@ static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_ag
         return NULL;
     s->claims = c;
     s->port = pod->port;
-    s->timer.fire = on_stream_timer;
+    s->timer.fire = close_idle_stream;
     (void)snprintf(s->address, sizeof s->address, "%s", pod->address);
     (void)snprintf(s->worker, sizeof s->worker, "%s",
                    pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
@@ -486,7 +441,7 @@ void dc_fill_stream_open(struct dc_entry *e)
 {
     struct dc_fill_stream *s = e->fill.stream;
 
-    if (s && !s->call && !s->timer.armed)
+    if (s && !s->call)
         open_stream(s);
 }
 

@@ -6,9 +6,6 @@
  * The stream is opened when the first fill starts on an agent, and each update goes to
  * dc_fill_on_status(). If the stream breaks, the state of its fills becomes unknown, and the
  * plan repeats StartFill to find them again.
- *
- * Old agents lack WatchFills, and are polled with ListFills. That also takes only one call at a
- * time, so other calls are not blocked.
  */
 #pragma once
 #include "claims/context.h"

@@ -23,7 +23,6 @@ struct dc_last_action {
     /* A hash of the action's inputs. The next step runs only if they are unchanged. */
     uint64_t input_hash;
     bool discards, by_pod, without_volume; /* Copied from struct dc_action. */
-    bool single_request;                   /* StartFill was sent with a one-time URL. */
     unsigned handover_failures;            /* Consecutive failures to record the handover. */
     enum dc_action_kind refused;           /* The last action that the API server rejected. */
     char *refusal;                         /* The error message of the rejected action. */

@@ -50,8 +50,7 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
                              ? q->err.msg
                              : "it has no port named http, or its response is invalid";
 
-    /* Agents of version 0.1.0 do not serve /confinement. */
-    if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
+    if (dc_json_text_is(q->body, "mode", "off")) {
         g = &groups[NO_SANDBOX];
     } else if (missing && dc_json_bool(q->body, "refuses")) {
         g = &groups[REFUSING];
@@ -96,8 +95,7 @@ void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *
                         "pods; missing on node %s: %.80s",
                         groups[REFUSING].n, n, groups[REFUSING].node, groups[REFUSING].detail);
     if (groups[NO_SANDBOX].n > 0)
-        cli_add_finding(f, CLI_NOTE, TOPIC,
-                        "upgrade them, or remove --confinement=off; see " PAGE,
+        cli_add_finding(f, CLI_NOTE, TOPIC, "remove --confinement=off; see " PAGE,
                         "%zu of %zu agents parse images in their own privileged process",
                         groups[NO_SANDBOX].n, n);
     if (groups[NO_RESPONSE].n > 0)

@@ -20,38 +20,7 @@
 #include "kube/patch.h"
 #include "runtime/storage/snapshot_trust.h"
 
-/*
- * How long to ignore the previous failure after a retry. Older controllers do not set
- * status.failedWith, so a repeated failure can look the same.
- */
-#define STALE_NS (CLI_FIRST_REPORT_S * DC_NS_PER_S)
-
 /* --- Waiting --- */
-
-/*
- * Build an ID for a failure from its attempt number and reason, which survive status updates. A
- * failure before the first attempt uses the resourceVersion instead.
- */
-static const char *identify_failure(const json_t *population, char ret[CLI_FAILURE_ID_SIZE])
-{
-    const long long attempt = dc_json_int(population, "status.attempt");
-
-    (void)snprintf(ret, CLI_FAILURE_ID_SIZE, "%lld %s", attempt,
-                   attempt > 0 ? dc_json_text_or_empty(
-                                     cli_get_condition(population, "Populated"), "reason")
-                               : dc_json_text_or_empty(population, "metadata.resourceVersion"));
-    return ret;
-}
-
-static bool is_stale(struct cli_population *p, const json_t *claim, const json_t *population)
-{
-    char failure[CLI_FAILURE_ID_SIZE];
-
-    if (dc_json_at(population, "status.failedWith"))
-        return cli_failure_is_stale(&p->session, claim, population);
-    return dc_clock_ns() < p->stale_until_ns &&
-           strcmp(identify_failure(population, failure), p->stale_failure) == 0;
-}
 
 static bool is_bucket_object_url(const char *url)
 {
@@ -189,12 +158,11 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
         if (cli_check_populated(s, claim, err) == 0)
             return check_content(p, claim, state, err);
     } else if (!cli_claim_has_failed(&c)) {
-        p->stale_until_ns = 0;
         advise_on_used_source(p, &c);
         cli_describe_claim(s, &c, state);
         if (cli_check_provisioning(s, &c, err) == 0)
             return CLI_WAITS;
-    } else if (is_stale(p, claim, population)) {
+    } else if (cli_failure_is_stale(s, claim, population)) {
         (void)dc_buf_adds(state, CLI_AWAITS_ATTEMPT);
         return CLI_WAITS;
     } else {
@@ -222,24 +190,10 @@ int cli_await_population(struct cli_population *p, struct dc_err *err)
 
 /* --- A PVC that already exists --- */
 
-static int record_stale_status(struct cli_population *p, struct dc_err *err)
-{
-    dc_autojson json_t *population = NULL;
-
-    if (cli_get_optional(&p->session, DC_KUBE_POPULATION, p->session.settings->claim,
-                         &population, err) != 0)
-        return -1;
-    (void)identify_failure(population, p->stale_failure);
-    p->stale_until_ns = dc_clock_ns() + STALE_NS;
-    return 0;
-}
-
 int cli_request_retry(struct cli_population *p, struct dc_err *err)
 {
     char now[DC_RFC3339_SIZE];
 
-    if (record_stale_status(p, err) != 0)
-        return -1;
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
     return cli_patch_object(
         &p->session, DC_KUBE_PVC, p->session.settings->claim,
@@ -283,8 +237,7 @@ static int reuse_claim(struct cli_population *p, const json_t *claim, json_t *so
         return cli_request_retry(p, err);
     if (json_object_set(source, "spec", p->spec) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
-    if (record_stale_status(p, err) != 0 ||
-        cli_send_request(s, &replace, &replaced, err) != DC_KUBE_DONE)
+    if (cli_send_request(s, &replace, &replaced, err) != DC_KUBE_DONE)
         return -1;
     cli_notify(s, "%s %s updated", dc_claim_source_kind(claim), dc_name(claim));
     return 0;

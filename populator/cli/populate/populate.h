@@ -7,8 +7,6 @@
 #include "base/error_advice.h"
 #include "cli/common/new_pvc.h"
 
-#define CLI_FAILURE_ID_SIZE 128
-
 struct cli_population {
     struct cli_session session;
     struct cli_new_pvc pvc;
@@ -23,10 +21,6 @@ struct cli_population {
     bool has_no_agent; /* No node agent was available to inspect the source. */
     bool was_bound;    /* The PVC had its PV before this command started. */
     bool has_advised;  /* The advice for a clone source that is in use has been printed. */
-
-    /* Identifies the failure from before the retry, which is ignored for a limited time. */
-    char stale_failure[CLI_FAILURE_ID_SIZE];
-    uint64_t stale_until_ns;
 };
 
 /*

@@ -5,7 +5,7 @@ decant_library(exports CONVERSION
         backups/child_waits.c backups/drill_record.c backups/drill_result.c backups/drill_volume.c
         backups/exceptions.c backups/lock_renewal.c backups/retention_wait.c backups/schedule.c backups/schedule_plan.c
         backups/sync_request.c backups/ambiguity.c backups/drill_plan.c backups/lock_plan.c
-        export/bucket_calls.c export/bucket_pods.c export/download.c export/legacy_agent.c export/manifest_header.c
+        export/bucket_calls.c export/bucket_pods.c export/download.c export/manifest_header.c
         export/manifests.c export/object_lock.c export/push.c export/push_plan.c
         export/related_manifests.c export/related_objects.c export/status.c
         reader/agent_calls.c reader/cleanup.c reader/plan.c reader/reader_pod.c reader/route.c

@@ -52,7 +52,6 @@ enum dc_ex_step {
     /* Steps for a bucket. */
     DC_EX_STEP_CREDENTIALS,
     DC_EX_STEP_RESERVE,
-    DC_EX_STEP_PROBE,
     DC_EX_STEP_APPLICATION,
     DC_EX_STEP_MANIFESTS,
     DC_EX_STEP_LOCKED_MANIFESTS,

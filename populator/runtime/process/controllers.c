@@ -94,8 +94,8 @@ static bool check_crd(struct controller_slot *s, const struct dc_kube_reply *rep
     }
     if (reply->answer == DC_KUBE_DENIED) {
         /*
-         * An older release's roles cannot read CRDs. The watches will show whether the kind
-         * exists.
+         * The installed RBAC roles may not allow reading this CRD. The watches will show
+         * whether the kind exists.
          */
         dc_log_err(DC_LOG_WARN, "control",
                    "cannot determine which project owns a CRD; continuing", &reply->err, NULL);

@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "rpc/msg.h"
 #include "shared/agent_client/agent_calls.h"
 #include "shared/agent_client/connection_watches.h"
 
@@ -37,26 +38,12 @@ struct call_job {
 
 /* --- The call --- */
 
-/* Returns a deep copy of a message, or NULL if out of memory. */
-static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
-{
-    size_t size = protobuf_c_message_get_packed_size(msg);
-    dc_autofree uint8_t *packed = malloc(size + 1);
-
-    if (!packed)
-        return NULL;
-    (void)protobuf_c_message_pack(msg, packed);
-    ProtobufCMessage *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, packed);
-    explicit_bzero(packed, size); /* Requests contain credentials. */
-    return copy;
-}
-
 static void keep_reply(void *arg, const ProtobufCMessage *msg)
 {
     struct call_job *j = arg;
 
     protobuf_c_message_free_unpacked(j->reply, NULL);
-    j->reply = copy_message(msg);
+    j->reply = dc_msg_copy(msg);
 }
 
 static void end_job(void *arg, const struct dc_err *err)
@@ -265,7 +252,7 @@ void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
                    const ProtobufCMessage *req, uint32_t timeout_ms)
 {
     struct call_job *j = calloc(1, sizeof *j);
-    ProtobufCMessage *request = j ? copy_message(req) : NULL;
+    ProtobufCMessage *request = j ? dc_msg_copy(req) : NULL;
 
     if (!request) {
         free(j);

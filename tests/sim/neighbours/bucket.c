@@ -14,7 +14,6 @@
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "rpc/fill_error.h"
-#include "rpc/legacy_export.h"
 #include "sim/neighbours/bucket_objects.h"
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/neighbours.h"
@@ -313,8 +312,8 @@ static void begin_job(struct job *j, const struct sim_call *call,
             j->key = key_of(to->bucket);
         }
         assert_int_equal(json_array_append_new(world.pushed, json_string(j->url)), 0);
-        j->needs_confirmation = !j->chain && req->push->needs_confirmation &&
-                                !sim_bucket_is.released && !sim_bucket_is.never_waits;
+        j->needs_confirmation =
+            !j->chain && req->push->needs_confirmation && !sim_bucket_is.never_waits;
         j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
         return;
     }
@@ -328,12 +327,10 @@ static void begin_job(struct job *j, const struct sim_call *call,
     j->token = sim_text("%s", req->serve->token_digest);
 }
 
-/* With `as_fill`, responds with the message of StartFill and CancelFill. */
-static void answer_status(struct sim_call *call, const struct job *j, bool as_fill)
+static void answer_status(struct sim_call *call, const struct job *j)
 {
     Decant__V1alpha1__ExportStatus s = DECANT__V1ALPHA1__EXPORT_STATUS__INIT;
     Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
-    struct dc_legacy_status_view released;
 
     s.export_id = cast_away_const(j->id);
     s.generation = j->generation;
@@ -349,23 +346,22 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
         s.digest = cast_away_const(digest_of(j->content));
         s.version = cast_away_const(j->version ? j->version : "");
         s.token_digest = cast_away_const(j->token ? j->token : "");
-        s.content = sim_bucket_is.released ? NULL : &content;
+        s.content = &content;
     }
     if (j->phase == PHASE(PUSHING) && sim_bucket_is.describing_push)
         sim_bucket_is.describing_push(&s);
-    dc_export_status_to_legacy(&s, &released);
-    sim_answer(call, as_fill ? &released.status.base : &s.base);
+    sim_answer(call, &s.base);
     protobuf_c_message_free_unpacked((ProtobufCMessage *)s.error, NULL);
 }
 
-static void start_export(struct sim_call *call, const Decant__V1alpha1__StartExportRequest *req,
-                         bool as_fill)
+static bool serve_start_export(struct sim_call *call)
 {
+    const Decant__V1alpha1__StartExportRequest *req = (const void *)call->request;
     struct job *j = find_job(call->pod, req->export_id);
 
     if (j && req->generation < j->generation) {
         (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
-        return;
+        return true;
     }
     if (!j || req->generation > j->generation || j->err.kind == DC_RESTARTED) {
         j = j ? j : find_place();
@@ -378,34 +374,24 @@ static void start_export(struct sim_call *call, const Decant__V1alpha1__StartExp
         j->lease_end = req->serve->lease_ms > 0
                            ? DC_MAX(j->lease_end, sim_now() + req->serve->lease_ms)
                            : 0;
-    answer_status(call, j, as_fill);
-}
-
-static bool serve_start_export(struct sim_call *call)
-{
-    start_export(call, (const void *)call->request, false);
+    answer_status(call, j);
     return true;
 }
 
 static bool serve_start_fill(struct sim_call *call)
 {
     const Decant__V1alpha1__StartFillRequest *req = (const void *)call->request;
-    struct dc_export_request_view view;
 
-    if (!req->lend || !req->lend->export) {
-        sim_require(!strstr(req->claim, "/drill-") || req->source->exact->verify,
-                    "%s is not read back", req->claim);
-        offer_source(req->source, req->checksum);
-        return false;
-    }
-    if (dc_export_request_from_legacy(req, &view, &call->err) == 0)
-        start_export(call, &view.request, true);
-    return true;
+    sim_require(!strstr(req->claim, "/drill-") || req->source->exact->verify,
+                "%s is not read back", req->claim);
+    offer_source(req->source, req->checksum);
+    return false;
 }
 
 static bool serve_cancel(struct sim_call *call)
 {
     const Decant__V1alpha1__CancelFillRequest *req = (const void *)call->request;
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
     struct job *j = find_job(call->pod, req->fill_id);
 
     if (!j)
@@ -416,7 +402,11 @@ static bool serve_cancel(struct sim_call *call)
     }
     sim_bucket_is.abandoned += req->abandons && j->url && is_attached(j);
     fail_job(j, DC_CANCELLED, "cancelled");
-    answer_status(call, j, true);
+    status.fill_id = cast_away_const(j->id);
+    status.generation = j->generation;
+    status.phase = j->phase == PHASE(SUCCEEDED) ? DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED
+                                                : DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+    sim_answer(call, &status.base);
     return true;
 }
 
@@ -440,29 +430,13 @@ static bool serve_list(struct sim_call *call)
     return true;
 }
 
-/* Markers and manifests are text, and not disk images. */
 static bool serve_probe(struct sim_call *call)
 {
     const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
-    Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
-    struct dc_err err = {0};
 
-    if (req->source->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
-        return false;
-    if (!sim_bucket_is.released &&
-        strstr(req->source->http->url, "/" DC_BACKUP_OWNER) == NULL &&
-        strstr(req->source->http->url, "/" DC_BACKUP_MANIFESTS) == NULL) {
+    if (req->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
         offer_source(req->source, NULL);
-        return false;
-    }
-    if (!is_denied(sim_bucket_is.denies, &err))
-        (void)dc_fail(&err,
-                      find_object(url_of(req->source->http)) ? DC_BAD_INPUT : DC_NOT_FOUND, 0,
-                      "it is refused");
-    reply.refusal = dc_fill_error_new(&err);
-    sim_answer(call, &reply.base);
-    protobuf_c_message_free_unpacked(&reply.refusal->base, NULL);
-    return true;
+    return false;
 }
 
 /* --- The neighbour --- */

@@ -18,7 +18,7 @@ struct sim_bucket {
     bool denies_deletes; /* Deny only deletions. */
     bool hides;          /* Respond to every read with 404, like a misconfigured proxy. */
     uint64_t fill_ms;    /* The time to import a volume. Defaults to 3 s. */
-    bool released;       /* The agents are of version 0.1, and export through StartFill. */
+    bool released;       /* The agents are of version 0.1, and lack most methods. */
     bool never_waits; /* The agents ignore PushExport.needs_confirmation, like version 0.6.0. */
     const char *unreachable; /* A method whose calls do not arrive, or NULL. */
     const char *unknown;     /* A method that the agents lack, or NULL. */

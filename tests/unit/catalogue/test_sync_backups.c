@@ -252,10 +252,7 @@ static const struct bucket_row a_hold_lasts_until_it_is_released[] = {
     {"an inherited hold is released", "known=Mon; release; " HELD_BY("them"), "left=Tue"},
     {"a user's own hold stays", "known=Mon; release; put Mon" HOLD,
      "Mon(Foreign) left=Mon,Tue"},
-    {"an old controller releases its hold by omitting it", "old-controller; " HELD_BY("us"),
-     "left=Tue"},
-    {"it does not release another", "old-controller; " HELD_BY("them"),
-     "Mon(Foreign) left=Mon,Tue"},
+    {"an old controller is refused", "old-controller; " HELD_BY("us"), "error=BAD_INPUT"},
     {"nothing is released without a hold", "keep=2; fail list ?* DENIED", "left=Mon,Tue"},
 };
 

@@ -705,9 +705,9 @@ static void agents_are_grouped_by_their_sandbox(void **state)
     assert_string_equal(f.item[2].text, "1 of 6 agents have no sandbox, and leave their jobs "
                                         "to worker pods; missing on node g: seccomp");
     assert_string_equal(f.item[3].text,
-                        "2 of 6 agents parse images in their own privileged process");
+                        "1 of 6 agents parse images in their own privileged process");
     assert_string_equal(f.item[4].text,
-                        "1 of 6 agents could not be queried; on node e: the server's word");
+                        "2 of 6 agents could not be queried; on node d: the server's word");
     cli_findings_done(&f);
     for (size_t i = 0; i < DC_LEN(answers); i++)
         cli_api_call_done(&answers[i]);

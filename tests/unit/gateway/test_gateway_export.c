@@ -68,46 +68,40 @@ static void spawn_agent(struct stack *s, int port)
     assert_int_equal(dc_rpc_client_new(target, &tls, &s->client, &err), 0);
 }
 
-static Decant__V1alpha1__FillStatus *start_export(struct stack *s)
+static Decant__V1alpha1__ExportStatus *start_export(struct stack *s)
 {
-    Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
-    Decant__V1alpha1__VolumeSource from = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
+    Decant__V1alpha1__StartExportRequest req = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT;
     Decant__V1alpha1__Volume volume = DECANT__V1ALPHA1__VOLUME__INIT;
-    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
-    Decant__V1alpha1__Export export = DECANT__V1ALPHA1__EXPORT__INIT;
-    Decant__V1alpha1__Lend lend = DECANT__V1ALPHA1__LEND__INIT;
+    Decant__V1alpha1__ServeExport serve = DECANT__V1ALPHA1__SERVE_EXPORT__INIT;
     char token[DC_DIGEST_TEXT] = "sha256:";
     ProtobufCMessage *reply = NULL;
     struct dc_err err = {0};
 
     assert_int_equal(dc_sha256_hex(TOKEN, strlen(TOKEN), token + strlen(token), &err), 0);
     volume.mode = DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
-    from.volume = &volume;
-    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
-    source.volume = &from;
-    export.version = stack_text("1");
-    export.token_digest = token;
-    lend.export = &export;
-    req.fill_id = stack_text("export-1");
+    serve.version = stack_text("1");
+    serve.token_digest = token;
+    req.export_id = stack_text("export-1");
     req.generation = 1;
     req.claim = stack_text("ns/disk");
-    req.source = &source;
-    req.lend = &lend;
-    if (dc_rpc_call(s->client, &decant__v1alpha1__fills__descriptor, "StartFill", &req.base,
+    req.volume = &volume;
+    req.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
+    req.serve = &serve;
+    if (dc_rpc_call(s->client, &decant__v1alpha1__fills__descriptor, "StartExport", &req.base,
                     10000, &reply, NULL, &err) != 0)
-        fail_msg("StartFill: %s", err.msg);
-    return (Decant__V1alpha1__FillStatus *)(void *)reply;
+        fail_msg("StartExport: %s", err.msg);
+    return (Decant__V1alpha1__ExportStatus *)(void *)reply;
 }
 
 /* Waits until the agent has read the disk once, and knows its digest and its holes. */
 static void await_digest(struct stack *s)
 {
     for (int i = 0; i < 1000; i++) {
-        Decant__V1alpha1__FillStatus *status = start_export(s);
-        bool known = status->export && status->export->digest[0];
+        Decant__V1alpha1__ExportStatus *status = start_export(s);
+        bool known = status->digest[0];
 
-        assert_int_not_equal(status->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
-        decant__v1alpha1__fill_status__free_unpacked(status, NULL);
+        assert_int_not_equal(status->phase, DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED);
+        decant__v1alpha1__export_status__free_unpacked(status, NULL);
         if (known)
             return;
         (void)poll(NULL, 0, 10);

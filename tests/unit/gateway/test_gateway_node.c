@@ -32,20 +32,22 @@ static const char *target_of(struct t_server *server)
 
 /*
  * Restarts the gateway, with agent names that resolve to the decoy, and with this Upload
- * status.
+ * status. If `node` is NULL, the status lacks that field.
  */
 static void begin_elsewhere(struct stack *s, struct elsewhere *e, const char *node, int port)
 {
     static const struct t_reply nothing = {.status = 404};
-    char kubeconfig[128];
+    char kubeconfig[128], member[64] = "";
 
+    if (node)
+        (void)snprintf(member, sizeof member, "\"node\":\"%s\",", node);
     (void)snprintf(kubeconfig, sizeof kubeconfig, "%s/kubeconfig", stack_dir);
     (void)snprintf(
         e->body, sizeof e->body,
-        "{\"metadata\":{\"namespace\":\"ns\",\"name\":\"up\"},\"status\":{\"node\":\"%s\","
+        "{\"metadata\":{\"namespace\":\"ns\",\"name\":\"up\"},\"status\":{%s"
         "\"agent\":\"127.0.0.1:%d\",\"tokenSecret\":\"upload-1\",\"conditions\":[{\"type\":"
         "\"Ready\",\"status\":\"True\"}]}}",
-        node, port);
+        member, port);
     e->reply = (struct t_reply){.headers = "Content-Type: application/json\r\n",
                                 .body = e->body,
                                 .len = strlen(e->body)};
@@ -114,6 +116,18 @@ static void agent_is_otherwise_found_through_the_status(void **state)
     end_elsewhere(&e);
 }
 
+static void upload_without_a_node_reaches_no_agent(void **state)
+{
+    struct stack *s = *state;
+    struct elsewhere e;
+
+    begin_elsewhere(s, &e, NULL, s->node_port);
+    stack_token(s, UPLOAD, "fill-1", 600);
+    stack_expect(s, "", UPLOAD_PATH, 404, "no PVC is waiting for Upload");
+    assert_int_equal(t_server_connections(e.decoy), 0);
+    end_elsewhere(&e);
+}
+
 static void token_for_a_former_node_is_refused(void **state)
 {
     struct stack *s = *state;
@@ -134,6 +148,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, stack_begin, stack_end)
     const struct CMUnitTest tests[] = {T(upload_goes_only_to_the_agent_in_the_token),
                                        T(agent_is_otherwise_found_through_the_status),
+                                       T(upload_without_a_node_reaches_no_agent),
                                        T(token_for_a_former_node_is_refused),
                                        cmocka_unit_test(stack_gateways_end)};
 

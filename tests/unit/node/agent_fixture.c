@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
+#include "node/service/service.h"
 #include "rpc/msg.h"
 
 static void nap(void)
@@ -238,38 +240,38 @@ void free_status(Decant__V1alpha1__FillStatus *status)
         decant__v1alpha1__fill_status__free_unpacked(status, NULL);
 }
 
-static void on_message(void *arg, ProtobufCMessage *msg)
+Decant__V1alpha1__FillStatus *await_end(struct agent_fixture *f, const char *fill_id)
 {
-    struct watched *w = arg;
+    const uint64_t until_ms = dc_clock_ms() + 120000;
+    struct dc_job *job = dc_table_find(f->agent->table, fill_id);
+    struct dc_job_status v;
 
-    free_status(w->last);
-    w->last = (Decant__V1alpha1__FillStatus *)msg;
-    w->n++;
+    assert_non_null(job);
+    for (dc_job_get_status(f->agent->table, job, &v); !dc_phase_ended(v.phase);
+         dc_job_get_status(f->agent->table, job, &v)) {
+        assert_true(dc_clock_ms() < until_ms);
+        dc_job_wait(f->agent->table, job, v.version, 100);
+    }
+    dc_job_unref(f->agent->table, job);
+    Decant__V1alpha1__FillStatus *status = call_list_one(f, fill_id);
+    assert_non_null(status);
+    return status;
 }
 
-static void on_done(void *arg, const struct dc_err *err)
+Decant__V1alpha1__ExportStatus *get_export(struct agent_fixture *f, const char *export_id)
 {
-    struct watched *w = arg;
+    struct dc_job *job = dc_table_find(f->agent->table, export_id);
 
-    w->err = *err;
-    w->done++;
+    assert_non_null(job);
+    Decant__V1alpha1__ExportStatus *status = dc_export_status_new(f->agent, job);
+    dc_job_unref(f->agent->table, job);
+    assert_non_null(status);
+    return status;
 }
 
-void watch_to_end(struct agent_fixture *f, const char *fill_id, struct watched *ret)
+void free_export(Decant__V1alpha1__ExportStatus *status)
 {
-    Decant__V1alpha1__WatchFillRequest req = DECANT__V1ALPHA1__WATCH_FILL_REQUEST__INIT;
-    const struct dc_rpc_events events = {.message = on_message, .done = on_done, .arg = ret};
-    struct dc_rpc_async *async;
-    struct dc_err err = {0};
-
-    *ret = (struct watched){0};
-    req.fill_id = text(fill_id);
-    must(dc_rpc_async_start(f->client, &decant__v1alpha1__fills__descriptor, "WatchFill",
-                            &req.base, 120000, &events, &async, &err),
-         &err);
-    while (!ret->done)
-        nap();
-    dc_rpc_async_free(async);
+    protobuf_c_message_free_unpacked(&status->base, NULL);
 }
 
 void wait_phase(struct agent_fixture *f, const char *fill_id, Decant__V1alpha1__FillPhase phase)
@@ -300,18 +302,15 @@ void begin_fill(struct agent_fixture *f, struct fill_request *r)
 
 void expect_end(struct agent_fixture *f, const char *fill_id, const char *reason)
 {
-    struct watched w;
+    Decant__V1alpha1__FillStatus *end = await_end(f, fill_id);
 
-    watch_to_end(f, fill_id, &w);
-    assert_int_equal(w.err.kind, DC_OK);
-    assert_non_null(w.last);
     if (reason) {
-        assert_int_equal(w.last->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
-        assert_string_equal(w.last->error->reason, reason);
-    } else if (w.last->error) {
-        fail_msg("%s: %s", w.last->error->reason, w.last->error->message);
+        assert_int_equal(end->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
+        assert_string_equal(end->error->reason, reason);
+    } else if (end->error) {
+        fail_msg("%s: %s", end->error->reason, end->error->message);
     }
-    free_status(w.last);
+    free_status(end);
 }
 
 void write_file(const char *path, const void *bytes, size_t len)

@@ -86,16 +86,11 @@ enum dc_err_kind call_release(struct agent_fixture *f, const char *fill_id);
 Decant__V1alpha1__FillStatus *call_list_one(struct agent_fixture *f, const char *fill_id);
 void free_status(Decant__V1alpha1__FillStatus *status);
 
-/*
- * The result of watching until the stream ends: the last status or NULL, their number, and the
- * error.
- */
-struct watched {
-    Decant__V1alpha1__FillStatus *last;
-    _Atomic int n, done;
-    struct dc_err err;
-};
-void watch_to_end(struct agent_fixture *f, const char *fill_id, struct watched *ret);
+/* Waits until the job has ended, and returns its status from ListFills, to be freed. */
+Decant__V1alpha1__FillStatus *await_end(struct agent_fixture *f, const char *fill_id);
+/* Returns the status of an export, to be freed with free_export(). */
+Decant__V1alpha1__ExportStatus *get_export(struct agent_fixture *f, const char *export_id);
+void free_export(Decant__V1alpha1__ExportStatus *status);
 /*
  * begin_fill() asserts that StartFill succeeds. expect_end() asserts the fill's reason, or
  * success for NULL.

@@ -45,7 +45,6 @@ static void filesystem_volume_is_populated(void **state)
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
-    struct watched w;
     struct stat st;
     char digest[DC_DIGEST_TEXT];
 
@@ -56,15 +55,15 @@ static void filesystem_volume_is_populated(void **state)
     digest_of(image, IMAGE_BYTES, digest);
     r.msg.checksum = digest;
     begin_fill(&f, &r);
-    watch_to_end(&f, "fill-1", &w);
-    if (w.last->error)
-        fail_msg("%s", w.last->error->message);
-    assert_int_equal(w.last->phase, DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED);
-    assert_string_equal(w.last->digest, digest);
-    assert_int_equal(w.last->generation, 1);
-    assert_int_equal(w.last->image_bytes, IMAGE_BYTES);
-    assert_int_equal(w.last->durable_bytes, IMAGE_BYTES);
-    assert_in_range(w.last->zero_bytes, 1, IMAGE_BYTES); /* the image has holes */
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
+    if (end->error)
+        fail_msg("%s", end->error->message);
+    assert_int_equal(end->phase, DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED);
+    assert_string_equal(end->digest, digest);
+    assert_int_equal(end->generation, 1);
+    assert_int_equal(end->image_bytes, IMAGE_BYTES);
+    assert_int_equal(end->durable_bytes, IMAGE_BYTES);
+    assert_in_range(end->zero_bytes, 1, IMAGE_BYTES); /* the image has holes */
     /* Detached before the end was reported. */
     assert_int_equal(f.plugin.published + f.plugin.staged, 0);
     assert_int_equal(f.plugin.unpublishes, 1);
@@ -75,7 +74,7 @@ static void filesystem_volume_is_populated(void **state)
     assert_int_equal(st.st_gid, geteuid() == 0 ? 107 : getegid());
     assert_int_equal(st.st_size, 60 << 20); /* 64 MiB less 6 %, in whole MiB */
     assert_true(t_same(f.plugin.kept, image, IMAGE_BYTES, (size_t)st.st_size));
-    free_status(w.last);
+    free_status(end);
     agent_teardown(&f);
     t_server_stop(web);
 }
@@ -204,7 +203,6 @@ static void failed_attach_fails_the_fill(void **state)
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
-    struct watched w;
 
     (void)state;
     agent_setup(&f);
@@ -212,10 +210,10 @@ static void failed_attach_fails_the_fill(void **state)
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
     begin_fill(&f, &r);
-    watch_to_end(&f, "fill-1", &w);
-    assert_int_equal(w.last->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
-    assert_non_null(strstr(w.last->error->message, "told not to stage"));
-    free_status(w.last);
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
+    assert_int_equal(end->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
+    assert_non_null(strstr(end->error->message, "told not to stage"));
+    free_status(end);
     agent_teardown(&f);
     t_server_stop(web);
 }
@@ -227,7 +225,6 @@ static void oversized_image_fails_permanently(void **state)
     struct agent_fixture f;
     struct fill_request r;
     struct t_device device;
-    struct watched w;
 
     (void)state;
     if (!t_device_open(&device, 2 << 20, 512))
@@ -237,11 +234,11 @@ static void oversized_image_fails_permanently(void **state)
     agent_start(&f);
     fill_request(&r, "fill-1", 1, true, t_server_url(web, "/disk.raw"));
     begin_fill(&f, &r);
-    watch_to_end(&f, "fill-1", &w);
-    assert_string_equal(w.last->error->reason, "VolumeTooSmall");
-    assert_non_null(strstr(w.last->error->message, "3145728 bytes"));
-    assert_false(w.last->error->retryable);
-    free_status(w.last);
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
+    assert_string_equal(end->error->reason, "VolumeTooSmall");
+    assert_non_null(strstr(end->error->message, "3145728 bytes"));
+    assert_false(end->error->retryable);
+    free_status(end);
     agent_teardown(&f);
     t_device_close(&device);
     t_server_stop(web);
@@ -281,7 +278,6 @@ static void oversized_image_reports_the_required_pvc_size(void **state)
     struct t_server *web = t_server_start(&reply, 1);
     struct agent_fixture f;
     struct fill_request r;
-    struct watched w;
     char needed[64];
 
     (void)state;
@@ -290,14 +286,14 @@ static void oversized_image_reports_the_required_pvc_size(void **state)
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
     r.volume.capacity_bytes = 0;
     begin_fill(&f, &r);
-    watch_to_end(&f, "fill-1", &w);
-    assert_string_equal(w.last->error->reason, "VolumeTooSmall");
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
+    assert_string_equal(end->error->reason, "VolumeTooSmall");
     uint64_t bytes =
         dc_image_get_required_pvc_size(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
     snprintf(needed, sizeof needed, "at least %llu bytes", (unsigned long long)bytes);
-    assert_non_null(strstr(w.last->error->message, needed));
-    assert_int_equal(w.last->durable_bytes, 0);
-    free_status(w.last);
+    assert_non_null(strstr(end->error->message, needed));
+    assert_int_equal(end->durable_bytes, 0);
+    free_status(end);
     agent_teardown(&f);
     t_server_stop(web);
 }

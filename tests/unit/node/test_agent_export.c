@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_export.c - a disk that an agent serves or stores, asked for by StartExport and as version 0.1 did. */
+/* test_agent_export.c - a disk that an agent serves or stores. */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -12,7 +12,6 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "rpc/legacy_export.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define ID "export-1"
@@ -35,41 +34,13 @@ static void make_disk(struct agent_fixture *f)
 
 /* --- The controller's calls --- */
 
-struct export
-{
-    struct fill_request r;
-    Decant__V1alpha1__VolumeSource source;
-    Decant__V1alpha1__Lend lend;
-    Decant__V1alpha1__Export export;
-    char token[DC_DIGEST_TEXT];
-};
-
-static void prepare(struct export *x, int64_t generation, const char *token)
-{
-    struct dc_err err = {0};
-
-    fill_request(&x->r, ID, generation, false, "");
-    decant__v1alpha1__volume_source__init(&x->source);
-    decant__v1alpha1__lend__init(&x->lend);
-    decant__v1alpha1__export__init(&x->export);
-    snprintf(x->token, sizeof x->token, "sha256:");
-    assert_int_equal(dc_sha256_hex(token, strlen(token), x->token + strlen(x->token), &err), 0);
-    x->source.volume = &x->r.volume;
-    x->r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
-    x->r.source.volume = &x->source;
-    x->export.version = text("1");
-    x->export.token_digest = x->token;
-    x->lend.export = &x->export;
-    x->r.msg.volume = NULL;
-    x->r.msg.lend = &x->lend;
-}
-
 #define PHASE(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
 
 typedef Decant__V1alpha1__ExportStatus export_status;
 
 struct request {
-    struct export released; /* for its volume and token */
+    struct fill_request fill; /* for its volume and HTTP source */
+    char token[DC_DIGEST_TEXT];
     Decant__V1alpha1__StartExportRequest msg;
     Decant__V1alpha1__ServeExport serve;
     Decant__V1alpha1__PushExport push;
@@ -77,18 +48,27 @@ struct request {
     char url[200];
 };
 
+static void set_token(struct request *r, const char *token)
+{
+    struct dc_err err = {0};
+
+    snprintf(r->token, sizeof r->token, "sha256:");
+    assert_int_equal(dc_sha256_hex(token, strlen(token), r->token + strlen(r->token), &err), 0);
+}
+
 static void prepare_serve(struct request *r)
 {
-    prepare(&r->released, 1, "secret");
+    fill_request(&r->fill, ID, 1, false, "");
+    set_token(r, "secret");
     decant__v1alpha1__start_export_request__init(&r->msg);
     decant__v1alpha1__serve_export__init(&r->serve);
     r->msg.export_id = text(ID);
     r->msg.generation = 1;
     r->msg.claim = text("ns/claim");
-    r->msg.volume = &r->released.r.volume;
+    r->msg.volume = &r->fill.volume;
     r->msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
     r->msg.serve = &r->serve;
-    r->serve.token_digest = r->released.token;
+    r->serve.token_digest = r->token;
 }
 
 static void prepare_push(struct request *r, struct t_server *store)
@@ -97,9 +77,9 @@ static void prepare_push(struct request *r, struct t_server *store)
     decant__v1alpha1__push_export__init(&r->push);
     decant__v1alpha1__destination__init(&r->to);
     snprintf(r->url, sizeof r->url, "s3+%s", t_server_url(store, "/bucket/key"));
-    r->released.r.http.url = r->url;
+    r->fill.http.url = r->url;
     r->to.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET;
-    r->to.bucket = &r->released.r.http;
+    r->to.bucket = &r->fill.http;
     r->push.destination = &r->to;
     r->msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH;
     r->msg.push = &r->push;
@@ -113,11 +93,6 @@ static export_status *call_export(struct agent_fixture *f, struct request *r,
     (void)dc_rpc_call(f->client, &decant__v1alpha1__fills__descriptor, "StartExport",
                       &r->msg.base, 60000, &reply, NULL, err);
     return (export_status *)reply;
-}
-
-static void free_export(export_status *status)
-{
-    protobuf_c_message_free_unpacked(&status->base, NULL);
 }
 
 /* Polls until the export is in this phase and, if it is served, has its digest. */
@@ -143,29 +118,6 @@ static void expect_refusal(struct agent_fixture *f, struct request *r, enum dc_e
 
     assert_null(call_export(f, r, &err));
     assert_int_equal(err.kind, kind);
-}
-
-/*
- * Sends the same request in the form of version 0.1, and compares the response with `expected`.
- */
-static Decant__V1alpha1__FillStatus *ask_as_released(struct agent_fixture *f, struct request *r,
-                                                     const export_status *expected)
-{
-    struct dc_legacy_request_view view;
-    struct dc_err err = {0};
-    struct fill_request fill;
-    export_status back;
-    uint8_t one[2048], other[2048];
-
-    dc_export_request_to_legacy(&r->msg, &view);
-    fill.msg = view.request;
-    Decant__V1alpha1__FillStatus *s = call_start(f, &fill, &err);
-    assert_non_null(s);
-    dc_export_status_from_legacy(s, !view.push.to, &back);
-    size_t len = protobuf_c_message_pack(&expected->base, one);
-    assert_int_equal(protobuf_c_message_pack(&back.base, other), len);
-    assert_memory_equal(one, other, len);
-    return s;
 }
 
 static void stop_export(struct agent_fixture *f, int64_t generation)
@@ -208,16 +160,15 @@ static void export_is_served_only_with_its_token(void **state)
 {
     Decant__V1alpha1__ReadExportResponse *got;
     struct agent_fixture f;
-    struct export x;
+    struct request r;
 
     (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
     assert_int_equal(read_at(&f, "a", "raw", 0, NULL), DC_NOT_FOUND);
-    prepare(&x, 1, "secret");
-    begin_fill(&f, &x.r);
-    wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    prepare_serve(&r);
+    free_export(await_export(&f, &r, PHASE(SERVING)));
     assert_int_equal(read_at(&f, "secret", "raw", 0, &got), DC_OK);
     assert_true(got->ready && got->total == SIZE && got->zeros == 0 && got->data.len > 0);
     assert_true(got->data.data[0] == 7 && got->etag[0]);
@@ -239,22 +190,20 @@ static void export_is_served_only_with_its_token(void **state)
 static void export_without_a_token_is_not_public(void **state)
 {
     struct agent_fixture f;
-    struct dc_err err = {0};
-    struct export x;
+    struct request r;
 
     (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
-    prepare(&x, 1, "");
-    begin_fill(&f, &x.r);
-    wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    prepare_serve(&r);
+    set_token(&r, "");
+    free_export(await_export(&f, &r, PHASE(SERVING)));
     assert_int_equal(read_at(&f, "", "raw", 0, NULL), DC_DENIED);
     stop_export(&f, 1);
-    x.export.token_digest = text("");
-    x.r.msg.generation = 2;
-    assert_null(call_start(&f, &x.r, &err));
-    assert_int_equal(err.kind, DC_BAD_INPUT);
+    r.serve.token_digest = text("");
+    r.msg.generation = 2;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
     agent_teardown(&f);
 }
 
@@ -278,16 +227,15 @@ static enum dc_err_kind read_at_end(struct agent_fixture *f)
 static void modified_disk_ends_the_export(void **state)
 {
     struct agent_fixture f;
-    struct export x;
+    struct request r;
     char disk[600];
 
     (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
-    prepare(&x, 1, "secret");
-    begin_fill(&f, &x.r);
-    wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    prepare_serve(&r);
+    free_export(await_export(&f, &r, PHASE(SERVING)));
     struct dc_job *job = dc_table_find(f.agent->table, ID);
     snprintf(disk, sizeof disk, "%s/disk.img", job->record.source_volume.paths.target);
     dc_job_unref(f.agent->table, job);
@@ -303,20 +251,18 @@ static void modified_disk_ends_the_export(void **state)
 static void stopping_the_agent_detaches_its_exports(void **state)
 {
     struct agent_fixture f;
-    struct export x;
+    struct request r;
 
     (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
-    prepare(&x, 1, "secret");
-    begin_fill(&f, &x.r);
-    wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    prepare_serve(&r);
+    free_export(await_export(&f, &r, PHASE(SERVING)));
     agent_stop(&f);
     assert_int_equal(f.plugin.staged, 0);
     agent_start(&f);
-    begin_fill(&f, &x.r); /* the same generation resumes */
-    wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    free_export(await_export(&f, &r, PHASE(SERVING))); /* the same generation resumes */
     stop_export(&f, 1);
     agent_teardown(&f);
 }
@@ -351,37 +297,84 @@ static void check_served(struct agent_fixture *f)
     export_status *s = await_export(f, &r, PHASE(SERVING));
     assert_int_equal(s->size, SIZE);
     assert_false(s->tree);
-    assert_string_equal(s->token_digest, r.released.token);
+    assert_string_equal(s->token_digest, r.token);
     assert_non_null(s->content->disk_file);
     assert_int_equal(read_at(f, "secret", "raw", 0, NULL), DC_OK);
-    Decant__V1alpha1__FillStatus *released = ask_as_released(f, &r, s);
-    assert_int_equal(released->phase, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    assert_int_equal(released->export->size, SIZE);
-    free_status(released);
+    /* The controller finds orphaned exports by these fields. */
+    Decant__V1alpha1__FillStatus *listed = call_list_one(f, ID);
+    assert_int_equal(listed->generation, 1);
+    assert_int_equal(listed->phase, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    free_status(listed);
     free_export(s);
     stop_export(f, 1);
     assert_int_equal(call_release(f, ID), DC_OK);
     expect_refusal(f, &r, DC_FENCED);
 }
 
-/* After an upgrade of the controller, StartExport finds what StartFill has begun. */
-static void both_calls_mean_one_export(void **state)
+static void agent_serves_an_export(void **state)
 {
-    (void)state;
-    for (int released_first = 0; released_first < 2; released_first++) {
-        struct agent_fixture f;
-        struct export x;
+    struct agent_fixture f;
 
-        agent_setup(&f);
-        make_disk(&f);
-        agent_start(&f);
-        prepare(&x, 1, "secret");
-        if (released_first)
-            begin_fill(&f, &x.r);
-        check_served(&f);
-        assert_int_equal(f.plugin.stages, 1);
-        agent_teardown(&f);
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    check_served(&f);
+    assert_int_equal(f.plugin.stages, 1);
+    agent_teardown(&f);
+}
+
+/* Without its field 2, this request would be valid, and would serve the volume to a clone. */
+static void an_export_request_of_version_0_1_is_refused(void **state)
+{
+    Decant__V1alpha1__VolumeSource source = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
+    static const uint8_t lend[] = {0x12, 3, 0x0a, 1, '1'}; /* export {version: "1"} */
+    struct agent_fixture f;
+    struct fill_request r;
+    struct dc_err err = {0};
+
+    (void)state;
+    agent_setup(&f);
+    agent_start(&f);
+    fill_request(&r, ID, 1, false, "");
+    source.volume = dc_steal(r.msg.volume);
+    r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
+    r.source.volume = &source;
+    r.msg.lend = decant__v1alpha1__lend__unpack(NULL, sizeof lend, lend);
+    assert_null(call_start(&f, &r, &err));
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "upgrade decant-controller"));
+    assert_null(call_list_one(&f, ID));
+    decant__v1alpha1__lend__free_unpacked(r.msg.lend, NULL);
+    agent_teardown(&f);
+}
+
+static void calls_of_old_controllers_are_unimplemented(void **state)
+{
+    static const char *const names[] = {"RemoveObjects", "RemoveBackup", "AdoptBackups"};
+    Decant__V1alpha1__ListFillsRequest request = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    ProtobufCServiceDescriptor service = decant__v1alpha1__fills__descriptor;
+    ProtobufCMethodDescriptor method = {.input = request.base.descriptor,
+                                        .output = request.base.descriptor};
+    struct agent_fixture f;
+
+    (void)state;
+    service.n_methods = 1;
+    service.methods = &method;
+    service.method_indices_by_name = &(unsigned){0};
+    agent_setup(&f);
+    agent_start(&f);
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        ProtobufCMessage *reply = NULL;
+        struct dc_err err = {0};
+
+        method.name = names[i];
+        assert_int_equal(
+            dc_rpc_call(f.client, &service, names[i], &request.base, 10000, &reply, NULL, &err),
+            -1);
+        assert_int_equal(err.kind, DC_UNSUPPORTED);
     }
+    agent_teardown(&f);
 }
 
 static void worker_serves_an_export_of_its_volume(void **state)
@@ -488,12 +481,9 @@ static void a_push_reports_its_result(void **state)
         export_status *s = await_export(&f, &r, PHASE(SUCCEEDED));
         assert_true(s->size == SIZE && s->read_bytes == SIZE && !s->tree);
         assert_in_range(s->stored_bytes, 1, DATA);
-        assert_int_equal(strlen(s->digest), strlen(r.released.token));
+        assert_int_equal(strlen(s->digest), strlen(r.token));
         assert_non_null(s->content->disk_file);
-        Decant__V1alpha1__FillStatus *released = ask_as_released(&f, &r, s);
-        assert_true(released->image_bytes == SIZE && released->pulled_bytes == SIZE);
-        assert_int_equal(released->durable_bytes, s->stored_bytes);
-        free_status(released);
+        expect_end(&f, ID, NULL);
         free_export(s);
         agent_stop(&f);
     }
@@ -599,7 +589,7 @@ static void a_refused_push_has_the_fields_of_its_error(void **state)
         assert_string_equal(s->error->remedy, "CorrectAccess");
         assert_int_equal(s->error->http_status, 403);
         assert_false(s->error->retryable);
-        free_status(ask_as_released(&f, &r, s));
+        expect_end(&f, ID, "AccessDenied");
         free_export(s);
         agent_stop(&f);
     }
@@ -632,12 +622,9 @@ static void the_released_log_is_read(void **state)
     prepare_push(&r, store);
     export_status *s = await_export(&f, &r, PHASE(SUCCEEDED));
     assert_true(s->tree && s->size == 10240 && s->stored_bytes == 99);
-    Decant__V1alpha1__FillStatus *released = ask_as_released(&f, &r, s);
-    assert_int_equal(released->image_bytes, 0);
-    free_status(released);
     free_export(s);
 
-    released = call_list_one(&f, "gone");
+    Decant__V1alpha1__FillStatus *released = call_list_one(&f, "gone");
     assert_int_equal(released->error->http_status, 410);
     assert_string_equal(released->error->remedy, "CorrectSource");
     free_status(released);
@@ -691,7 +678,9 @@ int main(void)
         cmocka_unit_test(a_download_pauses_when_its_lease_ends),
         cmocka_unit_test(modified_disk_ends_the_export),
         cmocka_unit_test(stopping_the_agent_detaches_its_exports),
-        cmocka_unit_test(both_calls_mean_one_export),
+        cmocka_unit_test(agent_serves_an_export),
+        cmocka_unit_test(an_export_request_of_version_0_1_is_refused),
+        cmocka_unit_test(calls_of_old_controllers_are_unimplemented),
         cmocka_unit_test(worker_serves_an_export_of_its_volume),
         cmocka_unit_test(a_push_reports_its_result),
         cmocka_unit_test(a_push_is_published_only_after_its_confirmation),

@@ -300,7 +300,6 @@ static void secrets_appear_in_no_journal_log_or_status(void **state)
     struct t_server *web = serve(&good), *bad = t_server_start(&gone, 1);
     struct agent_fixture f;
     struct fill_request r;
-    struct watched w;
     char log[128], record[160], *header;
 
     (void)state;
@@ -322,10 +321,10 @@ static void secrets_appear_in_no_journal_log_or_status(void **state)
     fill_request(&r, "fill-2", 1, false, t_server_url(bad, "/disk.raw?sig=" SECRET));
     confide(&r, &header, &entries);
     begin_fill(&f, &r);
-    watch_to_end(&f, "fill-2", &w);
-    assert_int_equal(w.last->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
-    assert_null(strstr(w.last->error->message, SECRET));
-    free_status(w.last);
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-2");
+    assert_int_equal(end->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
+    assert_null(strstr(end->error->message, SECRET));
+    free_status(end);
     agent_stop(&f);
     log_back(old);
     assert_false(holds_secret(log));

@@ -122,7 +122,7 @@ static void refuse_probe(struct dc_observed *o)
     X(upload_agent_away, running, REST, Filling, "WaitingForUpload",                           \
       o->agents.on_fill_node = false;                                                          \
       o->fill.use = DC_USE_WANTS; o->fill.awaits_upload = true)                                \
-    X(upload_older_agent, failed, RECORD_FILL, NONE, "", o->fill.use = DC_USE_WANTS;           \
+    X(upload_with_sender, failed, RECORD_FILL, NONE, "", o->fill.use = DC_USE_WANTS;           \
       o->fill.retryable = false)                                                               \
     X(deferred, deferred, START_FILL, Filling, "Filling", )                                    \
     X(deferred_agent_away, deferred, REST, Filling, "AgentLost",                               \

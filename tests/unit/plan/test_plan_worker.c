@@ -131,7 +131,7 @@
       o->fill.use = DC_USE_NOT_YET)                                                            \
     X(upload_begins, working, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);           \
       o->fill.use = DC_USE_WANTS)                                                              \
-    X(upload_older_agent, working, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);      \
+    X(upload_with_sender, working, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);      \
       o->fill.state = DC_FILL_FAILED; o->fill.use = DC_USE_WANTS)                              \
     X(upload_agent_restarted, working, RECORD_FILL, Filling, "AgentRestarted",                 \
       UPLOAD(o, "node-2");                                                                     \

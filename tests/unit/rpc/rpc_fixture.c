@@ -78,17 +78,14 @@ static int watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage
                  struct dc_err *err)
 {
     struct rpc_fixture *f = service;
-    Decant__V1alpha1__FillStatus status;
+    Decant__V1alpha1__FillsUpdate update = DECANT__V1ALPHA1__FILLS_UPDATE__INIT;
     int n = f->messages;
 
     (void)req;
     f->entered++;
     for (int i = 0; n < 0 || i < n; i++) {
-        decant__v1alpha1__fill_status__init(&status);
-        status.durable_bytes = (uint64_t)i;
-        status.phase = i == n - 1 ? DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED
-                                  : DECANT__V1ALPHA1__FILL_PHASE__WRITING;
-        if (dc_rpc_send(call, &status.base, err) != 0) {
+        update.complete = i == n - 1;
+        if (dc_rpc_send(call, &update.base, err) != 0) {
             f->gone++;
             return -1;
         }
@@ -104,7 +101,7 @@ static const struct dc_rpc_method identity[] = {
 static const struct dc_rpc_method fills[] = {
     {.name = "ReleaseFill", .unary = release},
     {.name = "ProbeSource", .unary = probe_source},
-    {.name = "WatchFill", .stream = watch},
+    {.name = "WatchFills", .stream = watch},
     {0},
 };
 
@@ -242,9 +239,9 @@ static struct dc_rpc_async *start_call(struct dc_rpc_client *client,
 
 struct dc_rpc_async *async_watch(struct dc_rpc_client *client, struct outcome *o)
 {
-    Decant__V1alpha1__WatchFillRequest req = DECANT__V1ALPHA1__WATCH_FILL_REQUEST__INIT;
+    Decant__V1alpha1__WatchFillsRequest req = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
 
-    return start_call(client, &decant__v1alpha1__fills__descriptor, "WatchFill", &req.base, 0,
+    return start_call(client, &decant__v1alpha1__fills__descriptor, "WatchFills", &req.base, 0,
                       o);
 }
 

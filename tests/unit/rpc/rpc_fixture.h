@@ -9,14 +9,14 @@
 /*
  * csi.v1.Identity and decant.v1alpha1.Fills, as far as the tests need them. GetPluginInfo answers
  * at once. Probe blocks until `gate` opens or the call is cancelled. ReleaseFill fails with the
- * kind whose reason is the fill_id. WatchFill sends `messages` statuses, the last one
- * SUCCEEDED; with -1 it sends until the client is gone.
+ * kind whose reason is the fill_id. WatchFills sends `messages` updates, the last one
+ * complete; with -1 it sends until the client is gone.
  */
 struct rpc_fixture {
     struct dc_rpc_server *server;
     struct dc_rpc_service services[2];
     _Atomic bool gate;
-    _Atomic int entered; /* handlers of Probe and WatchFill begun            */
+    _Atomic int entered; /* handlers of Probe and WatchFills begun           */
     _Atomic int gone;    /* handlers that saw dc_rpc_cancelled() or a failed send */
     _Atomic int messages;
     char dir[64]; /* of its own, removed by fixture_stop()            */

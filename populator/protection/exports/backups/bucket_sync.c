@@ -184,7 +184,7 @@ bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct 
     }
     if (v->step != DC_EX_STEP_SYNC)
         return v->step == DC_EX_STEP_SYNC_CREDENTIALS;
-    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, bucket, NULL, &y->failure);
+    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, bucket, &y->failure);
 
     dc_ex_sync_drop_answer(y);
     y->read_failed = !reply;

@@ -16,24 +16,11 @@ static bool is_queued_normally(const json_t *child)
            dc_json_text_is(get_ready_condition(child), "reason", DC_EX_WAITING_FOR_MEMORY);
 }
 
-/* Agents up to 0.5 report only the phase. They fail a read-back that stalls. */
-static bool verifies_without_progress_reports(const json_t *child)
-{
-    const json_t *volume;
-    size_t i;
-
-    json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
-        if (dc_json_at(volume, "verifiedBytes") && !dc_json_at(volume, "completionTime"))
-            return false;
-    return dc_json_text_is(get_ready_condition(child), "reason", "Verifying");
-}
-
 int64_t dc_ex_take_excused_time(struct dc_ex_child_waits *w, const json_t *child, int64_t now_s)
 {
     const int64_t passed_s = w->excused_s > 0 ? now_s - w->excused_s : 0;
 
-    w->excused_s =
-        is_queued_normally(child) || verifies_without_progress_reports(child) ? now_s : 0;
+    w->excused_s = is_queued_normally(child) ? now_s : 0;
     return passed_s;
 }
 

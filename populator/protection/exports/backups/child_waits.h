@@ -11,7 +11,7 @@ struct dc_ex_child_waits {
 
 /*
  * Returns the seconds since the last call that do not count as time without progress. Those are
- * spent in a queue that moves, or in a read-back whose agent does not report the bytes.
+ * spent in a queue that moves.
  *
  * They are not progress either, so a backup that always fails afterwards is still abandoned.
  */

@@ -14,7 +14,7 @@ static void handle_found_backup(struct dc_view *v, const json_t *export,
                                 struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket)
 {
     const Decant__V1alpha1__FindBackupResponse *found =
-        (const void *)dc_ex_get_agent_reply(v, bucket, NULL, &m->failure);
+        (const void *)dc_ex_get_agent_reply(v, bucket, &m->failure);
     struct dc_err err = {0};
 
     if (!found)

@@ -55,7 +55,7 @@ static void record_result(struct dc_view *v, const json_t *export,
         dc_ex_forget_failure(&test->failure);
         test->next_s = dc_ex_now(v) + TEST_INTERVAL_S;
     } else {
-        (void)dc_ex_get_agent_reply(v, bucket, NULL, &test->failure);
+        (void)dc_ex_get_agent_reply(v, bucket, &test->failure);
     }
 }
 

@@ -29,7 +29,7 @@ bool dc_ex_renewal_handle_response(struct dc_view *v, const json_t *export,
         dc_ex_handle_credentials_response(v, export, bucket, &r->failure);
     else if (v->step != DC_EX_STEP_LOCK)
         return false;
-    else if (dc_ex_get_agent_reply(v, bucket, NULL, &r->failure))
+    else if (dc_ex_get_agent_reply(v, bucket, &r->failure))
         r->done = r->asked;
     if (r->failure.count > failures)
         describe_failure(r);

@@ -436,13 +436,12 @@ static void explain_destination_error(const json_t *export, struct dc_ex_failure
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
                                         struct scheduled_export_state *s)
 {
-    bool unknown = false; /* With only old agents, continue without a marker. */
-    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
-        v, &s->bucket, dc_ex_locked_until(export) > 0 ? NULL : &unknown, &s->failure);
+    const Decant__V1alpha1__ReserveFolderResponse *is =
+        (const void *)dc_ex_get_agent_reply(v, &s->bucket, &s->failure);
     const bool is_own = is && strcmp(is->owner, dc_uid(export)) == 0;
     const bool was_replacing = s->rival[0] != '\0';
 
-    if (is_own || unknown) {
+    if (is_own) {
         s->url = DC_EX_URL_FRESH;
         dc_ex_forget_failure(&s->failure);
     }

@@ -198,7 +198,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
 }
 
 const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bucket *bucket,
-                                              bool *ret_unknown, struct dc_ex_failure *failure)
+                                              struct dc_ex_failure *failure)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
@@ -227,10 +227,6 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
         bucket->outdated < dc_count_agents(v, dc_choose_any_bundle(v), DC_ANY_NODE, true))
         return NULL;
     bucket->outdated = 0;
-    if (is_outdated && ret_unknown) {
-        *ret_unknown = true;
-        return NULL;
-    }
     bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
     if (is_outdated)
         dc_ex_record_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);

@@ -67,10 +67,10 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
 /*
  * Returns the reply to dc_ex_call_any_agent(), or NULL on failure, after which the next call
  * goes to another agent. Errors are recorded in `failure`. An unimplemented method counts only
- * once no ready agent has it, and then sets *ret_unknown instead if that pointer is not NULL.
+ * once no ready agent has it, and is recorded as AgentOutdated.
  */
 const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bucket *bucket,
-                                              bool *ret_unknown, struct dc_ex_failure *failure);
+                                              struct dc_ex_failure *failure);
 
 /* Calls LoadObject for an object relative to the export's URL. */
 void dc_ex_load_object(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,

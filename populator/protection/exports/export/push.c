@@ -12,7 +12,6 @@
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/bucket_calls.h"
-#include "exports/export/legacy_agent.h"
 #include "exports/export/manifest_header.h"
 #include "exports/export/manifests.h"
 #include "exports/export/object_lock.h"
@@ -32,8 +31,6 @@ struct push_state {
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
     enum prefix_reservation directory;
-    unsigned probes;    /* The number of the next probe, or 0; see legacy_agent.h. */
-    bool unmarked;      /* The prefix was only probed and has no owner marker. */
     int64_t complete_s; /* When the manifests were stored, or 0. */
     unsigned losses;    /* The verdict in the manifests. */
     struct dc_ex_application application;
@@ -165,9 +162,6 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
 {
     const json_t *before = dc_json_at(x->object, "status.push");
     const int64_t complete_s = p->complete_s;
-    const bool stores =
-        complete_s == 0 && (dc_json_bool(before, "storingManifests") ||
-                            (p->unmarked && x->volumes->plan.action == DC_EX_STORE_MANIFESTS));
     dc_autojson json_t *volumes = json_array();
     char percent[8] = "100%";
 
@@ -182,14 +176,13 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
-    return json_pack("{ss sI sI so* sO so* sO* so* so* sO* so*}", "progress", percent,
+    return json_pack("{ss sI sI so* sO so* sO* so* sO* so*}", "progress", percent,
                      "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
                      sum_field(volumes, "resumedBytes"), "verifiedBytes",
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
                      volumes, "missingVolumes", list_missing_pvcs(before, x->snapshot),
                      "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
-                     "completionTime", dc_ex_format_time(complete_s), "storingManifests",
-                     stores ? json_true() : NULL, "objectsLeftOut",
+                     "completionTime", dc_ex_format_time(complete_s), "objectsLeftOut",
                      complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL,
                      "losses", dc_losses_to_json(complete_s > 0 ? p->losses : 0));
 }
@@ -341,25 +334,13 @@ void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__Expor
     }
 }
 
-/*
- * Records a failure and returns true if the requested lock or encryption is not assured.
- * Version 0.1 agents support neither. `status` is NULL if there is no response or no lock.
- */
-static bool lacks_lock_or_encryption(const struct dc_view *v,
-                                     const Decant__V1alpha1__ExportStatus *status,
-                                     struct dc_ex_memory *m)
+/* Returns true if the agent has not reported which object version it has locked. */
+static bool lacks_locked_version(const json_t *export,
+                                 const Decant__V1alpha1__ExportStatus *status)
 {
-    if (m->is_legacy_agent)
-        dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
-    else if (status && status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
-             !status->version[0])
-        dc_ex_record_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
-                             "the agent was restarted before it reported which object version "
-                             "is locked, so the volume is uploaded again");
-    else
-        return false;
-    m->is_legacy_agent = false;
-    return true;
+    return dc_ex_locked_until(export) > 0 &&
+           status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
+           !status->version[0];
 }
 
 /*
@@ -399,17 +380,16 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
 {
     Decant__V1alpha1__ExportStatus status;
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
-    const bool answered = dc_ex_handle_start_response(v, &s->volumes, false, &status, out);
-    const bool locks = dc_ex_locked_until(export) > 0;
 
-    if ((locks || dc_ex_is_encrypted(export)) &&
-        lacks_lock_or_encryption(v, answered && locks ? &status : NULL, m)) {
-        m->generation = s->volumes.generation;
+    if (!dc_ex_handle_start_response(v, &s->volumes, false, &status, out))
+        return;
+    if (lacks_locked_version(export, &status)) {
+        dc_ex_record_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
+                             "the agent was restarted before it reported which object version "
+                             "is locked, so the volume is uploaded again");
         m->served = DC_EX_STOPPED;
         return;
     }
-    if (!answered)
-        return;
     if (omits_files(export, &status)) {
         refuse_omitted_files(v, export, &status, m);
         return;
@@ -519,15 +499,10 @@ static void report_prefix_taken(const struct dc_view *v, const json_t *export,
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
                                         struct push_state *s, struct dc_ex_failure *failure)
 {
-    bool unknown = false;
-    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
-        v, &s->bucket,
-        dc_ex_locked_until(export) > 0 || dc_ex_is_encrypted(export) ? NULL : &unknown,
-        failure);
+    const Decant__V1alpha1__ReserveFolderResponse *is =
+        (const void *)dc_ex_get_agent_reply(v, &s->bucket, failure);
 
     s->directory = DIRECTORY_UNKNOWN;
-    s->probes = unknown ? 1 : 0;
-    s->unmarked = unknown;
     if (!is)
         return;
     const bool is_own = strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0;
@@ -539,18 +514,6 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
                              "is never overwritten");
     else
         report_prefix_taken(v, export, is->owner_name, is->obstacle, failure);
-}
-
-static void handle_probe_response(struct dc_view *v, const json_t *export, struct push_state *s,
-                                  struct dc_ex_failure *failure)
-{
-    const char *obstacle =
-        dc_ex_legacy_handle_probe(v, export, &s->bucket, &s->probes, failure);
-
-    if (obstacle && obstacle[0])
-        report_prefix_taken(v, export, "", obstacle, failure);
-    else if (obstacle)
-        record_prefix_reserved(export, s);
 }
 
 /* --- The manifests --- */
@@ -605,7 +568,7 @@ static void complete_backup(const struct dc_view *v, struct push_state *s,
 static void handle_existing_manifests(struct dc_view *v, const json_t *export,
                                       struct push_state *s, struct dc_ex_failure *failure)
 {
-    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, &s->bucket, NULL, failure);
+    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, &s->bucket, failure);
     DC_AUTO(dc_ex_wipe_and_free_text) struct dc_buf text = {0};
     struct dc_err ignored = {0};
 
@@ -631,7 +594,7 @@ static void handle_manifests_response(struct dc_view *v, struct push_state *s,
     s->found_manifests = answer && answer->err.kind == DC_EXISTS;
     if (s->found_manifests)
         return;
-    if (!dc_ex_get_agent_reply(v, &s->bucket, NULL, failure)) {
+    if (!dc_ex_get_agent_reply(v, &s->bucket, failure)) {
         /*
          * Check again who owns the prefix, unless the agent was merely too old and the next one
          * is tried.
@@ -654,8 +617,6 @@ static void handle_response(struct dc_view *v, const json_t *export, struct push
         dc_ex_handle_credentials_response(v, export, &s->bucket, failure);
     else if (v->step == DC_EX_STEP_RESERVE)
         handle_reservation_response(v, export, s, failure);
-    else if (v->step == DC_EX_STEP_PROBE)
-        handle_probe_response(v, export, s, failure);
     else if (v->step == DC_EX_STEP_START)
         handle_push_response(v, export, s, out);
     else if (v->step == DC_EX_STEP_APPLICATION)
@@ -671,7 +632,6 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
 {
     const json_t *export = x->object;
     struct dc_ex_pushing p = {.has_credentials = s->bucket.has_credentials,
-                              .unmarked = s->unmarked,
                               .left_out = s->application.left_out,
                               .is_workload = dc_ex_stores_workload(export),
                               .all_stored = dc_ex_is_all_stored(export)};
@@ -705,8 +665,6 @@ static void apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volu
 
     if (action == DC_EX_READ_CREDENTIALS)
         dc_ex_read_credentials(x->view, x->object, &s->bucket, failure, out);
-    else if (action == DC_EX_RESERVE_DIRECTORY && s->probes > 0)
-        dc_ex_legacy_probe_prefix(x->view, x->object, &s->bucket, s->probes, failure, out);
     else if (action == DC_EX_RESERVE_DIRECTORY)
         reserve_prefix(x->view, x->object, s, failure, out);
     else if (action == DC_EX_START)

@@ -10,7 +10,7 @@
 
 #include "base/problem.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/legacy_agent.h"
+#include "exports/export/bucket_calls.h"
 #include "exports/reader/volume.h"
 #include "rpc/fill_error.h"
 #include "shared/agent_client/job_calls.h"
@@ -51,7 +51,6 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     char claim[DC_CLAIM_TEXT_SIZE];
 
     if (volume->route == DC_EX_BY_READER) {
-        volume->memory->is_legacy_agent = false;
         if (!dc_ex_prepare_connection(x->view, volume, out))
             return;
         dc_describe_reader_source(&volume->reader, volume->volume,
@@ -66,17 +65,12 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     request->generation = volume->plan.generation;
     request->claim = dc_ex_cast_away_const(
         dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
-    if (!volume->observed.node[0]) { /* The new attempt may use a different agent. */
-        volume->memory->is_legacy_agent = false;
+    if (!volume->observed.node[0]) /* The new attempt may use a different agent. */
         volume->memory->silent_s = 0;
-    }
     out->step = DC_EX_STEP_START;
     (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
-    if (volume->memory->is_legacy_agent)
-        dc_ex_legacy_start_export(x->view, &volume->agent, request, START_MS, out);
-    else
-        dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
-                      START_MS);
+    dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
+                  START_MS);
     dc_volume_message_done(&message);
 }
 
@@ -106,6 +100,21 @@ static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memor
         dc_ex_record_failure(
             &m->failure, v, is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
     }
+}
+
+/*
+ * The agent lacks StartExport, but may still run this job for a controller of its own version.
+ * So the plan must cancel the job, or replace the worker pod, before it releases the volume.
+ */
+static void record_outdated_agent(const struct dc_view *v, struct dc_ex_memories *memories)
+{
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+
+    m->generation = memories->generation;
+    m->served = memories->by_worker ? DC_EX_STOPPED : DC_EX_UNKNOWN;
+    m->outdated = !memories->by_worker;
+    m->silent_s = 0;
+    dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
 }
 
 static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__FillError *error,
@@ -163,19 +172,15 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
 
     if (!reply) {
         record_end_of_reading(v, NULL, memories->generation, m);
-        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->is_legacy_agent &&
-            m->route != DC_EX_BY_READER)
-            m->is_legacy_agent = true;
+        if (answer && answer->err.kind == DC_UNSUPPORTED)
+            record_outdated_agent(v, memories);
         else if (answer)
             record_unreachable_agent(v, memories, &answer->err, out);
         else if (v->last_error) /* The call could not be sent. */
             record_unreachable_agent(v, memories, v->last_error, out);
         return false;
     }
-    if (m->is_legacy_agent)
-        dc_export_status_from_legacy((const Decant__V1alpha1__FillStatus *)reply, serves, ret);
-    else
-        *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
+    *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
     if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
         m->served != DC_EX_STARTING || m->generation != memories->generation)
         m->attaching_s = dc_ex_now(v);
