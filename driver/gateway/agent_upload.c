@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/num.h"
+#include "base/text/hex.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
 #include "rpc/transfer.h"
@@ -416,8 +417,7 @@ int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_upload_ref *wan
     dc_monitor_init(&s->monitor);
     if (getrandom(id, sizeof id, 0) != (ssize_t)sizeof id)
         return dc_fail(err, DC_INTERNAL, 0, "cannot generate random bytes");
-    for (size_t i = 0; i < sizeof id; i++)
-        (void)snprintf(s->id + 2 * i, 3, "%02x", id[i]);
+    (void)dc_hex_encode(id, sizeof id, s->id);
     return find_agent(s, FIND_NS, err);
 }
 

@@ -31,8 +31,7 @@ enum { UNAUTHORIZED = 401, NOT_FOUND = 404, GONE = 410, FAILED = 500, UNAVAILABL
 int dc_gw_export_fail_unready(const json_t *object, const char *export, int *ret_status,
                               struct dc_err *err)
 {
-    const json_t *ready =
-        dc_json_find(dc_json_at(object, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(object, "Ready");
     bool over = dc_json_text_is(object, "status.phase", "Terminated");
 
     *ret_status = over ? GONE : UNAVAILABLE;

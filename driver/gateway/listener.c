@@ -12,7 +12,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/system/small_file.h"
 #include "base/text/buf.h"
+#include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "gateway/ipv6_relay.h"
@@ -31,23 +33,16 @@ int dc_gw_log_message(const struct mg_connection *conn, const char *message)
 
 static int add_file(const char *dir, const char *name, struct dc_buf *ret, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", dir, name);
-    char part[4096];
-    ssize_t n;
+    DC_AUTO(dc_secret_free) char *text = NULL;
 
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate");
-    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return dc_fail(err, DC_BAD_INPUT, errno,
-                       "open %s: expected the gateway's serving certificate, from a Secret of "
-                       "type kubernetes.io/tls",
-                       path);
-    while ((n = read(fd, part, sizeof part)) > 0)
-        dc_buf_add(ret, part, (size_t)n);
-    explicit_bzero(part, sizeof part);
-    dc_buf_adds(ret, "\n");
-    return n == 0 && !ret->failed ? 0 : dc_fail(err, DC_BAD_INPUT, errno, "read %s", path);
+    if (dc_small_file_read_text(dir, name, CERT_MAX, &text, err) != 0) {
+        err->kind = DC_BAD_INPUT;
+        return dc_wrap(err, "expected the gateway's serving certificate, from a Secret of "
+                            "type kubernetes.io/tls");
+    }
+    return dc_buf_addf(ret, "%s\n", text)
+               ? 0
+               : dc_fail(err, DC_BAD_INPUT, 0, "%s/%s is too large", dir, name);
 }
 
 /* Updating the memfd is enough: CivetWeb checks its mtime before each connection. */

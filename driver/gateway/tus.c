@@ -20,6 +20,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/text/hex.h"
 #include "decant/cleanup.h"
 #include "gateway/request.h"
 
@@ -111,21 +112,19 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 /* Compares an Upload-Checksum value ("sha1 BASE64") with a computed digest ("sha1:HEX"). */
 static bool checksum_matches(const char *wanted, const char *is)
 {
-    char hex[DC_DIGEST_TEXT];
     unsigned char raw[128];
+    char hex[2 * sizeof raw + 1];
     const char *space = strchr(wanted, ' ');
     size_t name = space ? (size_t)(space - wanted) : 0;
     const char *coded = space ? space + 1 + strspn(space + 1, " ") : "";
-    size_t len = strlen(coded), n = 0;
+    size_t len = strlen(coded);
 
     if (!space || len == 0 || len % 4 != 0 || len > 120 || strncmp(wanted, is, name) != 0 ||
         is[name] != ':')
         return false;
     int bytes = EVP_DecodeBlock(raw, (const unsigned char *)coded, (int)len);
     bytes -= (len > 0 && coded[len - 1] == '=') + (len > 1 && coded[len - 2] == '=');
-    for (int i = 0; i < bytes; i++)
-        n += (size_t)snprintf(hex + n, sizeof hex - n, "%02x", raw[i]);
-    return bytes > 0 && strcmp(hex, is + name + 1) == 0;
+    return bytes > 0 && strcmp(dc_hex_encode(raw, (size_t)bytes, hex), is + name + 1) == 0;
 }
 
 static int read_chunk(struct dc_gw_request *r, char *to, size_t len, struct dc_err *err)

@@ -2,13 +2,10 @@
 /* web/certificate_files.c - notices when tls.crt and tls.key in a directory have changed. */
 #include "web/certificate_files.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/crypto/hash.h"
-#include "base/system/files.h"
-#include "base/text/buf.h"
+#include "base/system/small_file.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -23,27 +20,14 @@ void dc_web_certificate_done(struct dc_web_certificate *c)
     c->crt = NULL;
 }
 
-static int read_pem(const char *dir, const char *name, char **ret, struct dc_err *err)
-{
-    dc_autofree char *link = dc_asprintf("%s/%s", dir, name);
-    /*
-     * The files of a mounted Secret are symbolic links, which dc_file_read() does not follow.
-     */
-    dc_autofree char *path = link ? realpath(link, NULL) : NULL;
-
-    if (path && dc_file_read(AT_FDCWD, path, PEM_MAX, ret, err) != 0)
-        return -1;
-    return *ret ? 0 : dc_fail(err, DC_NOT_FOUND, errno, "%s/%s", dir, name);
-}
-
 bool dc_web_read_changed_certificate(struct dc_web_certificate_files *files,
                                      struct dc_web_certificate *ret)
 {
     DC_AUTO(dc_web_certificate_done) struct dc_web_certificate c = {0};
     struct dc_err err = {0};
 
-    if (read_pem(files->dir, "tls.crt", &c.crt, &err) != 0 ||
-        read_pem(files->dir, "tls.key", &c.key, &err) != 0) {
+    if (dc_small_file_read_text(files->dir, "tls.crt", PEM_MAX, &c.crt, &err) != 0 ||
+        dc_small_file_read_text(files->dir, "tls.key", PEM_MAX, &c.key, &err) != 0) {
         if (!files->is_failure_logged)
             dc_log_err(DC_LOG_WARN, "web", "cannot read the server's certificate", &err, NULL);
         files->is_failure_logged = true;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/small_file.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
@@ -151,18 +152,15 @@ int dc_age_keys_check(const char *text, struct dc_err *err)
 
 int dc_age_keys_read(const char *path, char **ret, struct dc_err *err)
 {
-    DC_AUTO(dc_secret_free) char *text = calloc(1, DC_AGE_KEYS_TEXT + 2);
-    FILE *file = text ? fopen(path, "re") : NULL;
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    struct dc_err cause = {0};
+    size_t len = 0;
 
-    if (!file)
-        return dc_fail(err, DC_BAD_INPUT, errno, "open the key %s", path);
-    (void)setvbuf(file, NULL, _IONBF, 0);
-    const size_t len = fread(text, 1, DC_AGE_KEYS_TEXT + 1, file);
-    const int sys = ferror(file) ? errno : 0;
-    (void)fclose(file);
-    if (sys != 0)
-        return dc_fail(err, DC_BAD_INPUT, sys, "read the key %s", path);
-    if (len > DC_AGE_KEYS_TEXT || strlen(text) != len)
+    if (dc_small_file_read(path, DC_AGE_KEYS_TEXT, &text, &len, &cause) != 0 && cause.sys != 0)
+        return dc_fail(err, DC_BAD_INPUT, cause.sys, "open the key %s", path);
+    if (cause.kind == DC_NO_MEMORY)
+        return dc_fail(err, DC_NO_MEMORY, 0, "read the key %s", path);
+    if (!text || strlen(text) != len)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "%s is not a text file of at most 64 KiB; expected the output of age-keygen", path);

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/hex.h"
 
 #define FIRST_WORD "decant-chain"
 #define TEXT_MAX   (40 * DC_MIB)
-#define HEX_DIGITS "0123456789abcdef"
 #define WORDS_MAX  5
 
 void dc_chain_index_done(struct dc_chain_index *x)
@@ -110,10 +110,9 @@ static void write_block(struct index_writer *w, const struct dc_chain_index *x, 
     char sha256[DC_SHA256_HEX], content[2 + 2 * DC_CHAIN_CONTENT_BYTES] = "";
 
     dc_sha256_to_hex(b->sha256, sha256);
-    for (size_t i = 0; x->has_content_key && i < sizeof b->content; i++) {
+    if (x->has_content_key) {
         content[0] = ' ';
-        content[1 + 2 * i] = HEX_DIGITS[b->content[i] >> 4];
-        content[2 + 2 * i] = HEX_DIGITS[b->content[i] & 15];
+        (void)dc_hex_encode(b->content, sizeof b->content, content + 1);
     }
     write_line(w, "%u %" PRIu64 " %" PRIu32 " %s%s\n", object, b->off, b->len, sha256, content);
 }
@@ -184,14 +183,7 @@ static int fail_bad_line(const struct dc_chain_parser *p, struct dc_err *err)
 /* Parses exactly len bytes of lower-case hex. */
 static bool parse_hex(const char *word, uint8_t *ret, size_t len)
 {
-    if (strspn(word, HEX_DIGITS) != 2 * len || word[2 * len])
-        return false;
-    for (size_t i = 0; i < 2 * len; i++) {
-        const int digit = word[i] <= '9' ? word[i] - '0' : word[i] - 'a' + 10;
-
-        ret[i / 2] = (uint8_t)(i % 2 == 0 ? digit << 4 : ret[i / 2] | digit);
-    }
-    return true;
+    return dc_hex_decode(word, ret, len) == len;
 }
 
 static bool is_sha256(const char *word)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text/text.h"
+#include "base/text/text_list.h"
 #include "base/time/retention.h"
 
 #define VALUE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_@,"
@@ -111,18 +112,6 @@ bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineag
            dc_lineage_descends(later, earlier->line, backup);
 }
 
-static bool is_listed(const char *list, const char *id)
-{
-    for (const char *at = list; *at; at += strspn(at, ",")) {
-        const size_t len = strcspn(at, ",");
-
-        if (len > 0 && len == strlen(id) && dc_starts_with(at, id))
-            return true;
-        at += len;
-    }
-    return false;
-}
-
 void dc_lineage_replace(struct dc_lineage *l, const struct dc_lineage *present)
 {
     char all[sizeof present->line + 2 * sizeof l->replaced], *rest = all;
@@ -134,7 +123,7 @@ void dc_lineage_replace(struct dc_lineage *l, const struct dc_lineage *present)
     for (const char *id; (id = strsep(&rest, ","));) {
         const size_t len = strlen(l->replaced), room = sizeof l->replaced - len;
 
-        if (id[0] && !has_identifier(l, id) && !is_listed(l->replaced, id) &&
+        if (id[0] && !has_identifier(l, id) && !dc_comma_list_contains(l->replaced, id) &&
             strlen(id) + sizeof "," <= room)
             (void)snprintf(l->replaced + len, room, "%s%s", len > 0 ? "," : "", id);
     }
@@ -142,8 +131,8 @@ void dc_lineage_replace(struct dc_lineage *l, const struct dc_lineage *present)
 
 bool dc_lineage_has_replaced(const struct dc_lineage *later, const struct dc_lineage *earlier)
 {
-    return is_listed(later->replaced, earlier->line) ||
-           is_listed(later->replaced, earlier->alias);
+    return dc_comma_list_contains(later->replaced, earlier->line) ||
+           dc_comma_list_contains(later->replaced, earlier->alias);
 }
 
 const char *dc_lineage_first_name(const struct dc_lineage *l, const char *claim)

@@ -17,6 +17,7 @@
 
 #include "base/crypto/md5_lanes.h"
 #include "base/num.h"
+#include "base/text/hex.h"
 #include "decant/cleanup.h"
 
 union context {
@@ -197,18 +198,6 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
 
 /* --- Results --- */
 
-/* ret must have room for 2 * len + 1 bytes. */
-static void write_hex(const uint8_t *bytes, size_t len, char *ret)
-{
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < len; i++) {
-        ret[2 * i] = digits[bytes[i] >> 4];
-        ret[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    ret[2 * len] = '\0';
-}
-
 int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     unsigned char md[SHA512_DIGEST_LENGTH];
@@ -217,7 +206,7 @@ int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct
     if (d->algorithm->finish(&c, md) != 1)
         return dc_fail(err, DC_INTERNAL, 0, "%s final", d->algorithm->name);
     int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", d->algorithm->name);
-    write_hex(md, d->algorithm->bytes, ret + n);
+    (void)dc_hex_encode(md, d->algorithm->bytes, ret + n);
     return 0;
 }
 
@@ -325,7 +314,7 @@ int dc_sha256_finish_and_reset(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES]
 
 void dc_sha256_to_hex(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_HEX])
 {
-    write_hex(bytes, DC_SHA256_BYTES, ret);
+    (void)dc_hex_encode(bytes, DC_SHA256_BYTES, ret);
 }
 
 void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_BASE64])

@@ -2,8 +2,6 @@
 /* base/crypto/signed_token.c - tokens signed with a TLS key. */
 #include "base/crypto/signed_token.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -12,7 +10,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/crypto/pem.h"
-#include "base/system/files.h"
+#include "base/system/small_file.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
@@ -67,29 +65,6 @@ static bool decode_base64url(const char *text, size_t len, size_t max, struct by
     return true;
 }
 
-/* --- Files --- */
-
-static int read_pem(const char *dir, const char *name, char **ret, struct dc_err *err)
-{
-    dc_autoclose int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    char *text = NULL;
-
-    if (fd < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s", dir);
-    /* The files of a mounted Secret are symlinks, which dc_file_read() does not follow. */
-    dc_autoclose int file = openat(fd, name, O_RDONLY | O_CLOEXEC);
-    if (file < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s/%s", dir, name);
-    text = calloc(1, PEM_MAX + 1);
-    ssize_t n = text ? read(file, text, PEM_MAX) : 0;
-    if (n <= 0) {
-        free(text);
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s/%s is empty", dir, name);
-    }
-    *ret = text;
-    return 0;
-}
-
 /* --- Creating tokens --- */
 
 static int join_token(const char *text, const struct bytes *cert, const char *signature,
@@ -131,7 +106,8 @@ int dc_signed_token_create_from_dir(const char *dir, const char *text, char **re
     DC_AUTO(dc_secret_free) char *key = NULL;
     dc_autofree char *crt = NULL;
 
-    if (read_pem(dir, "tls.crt", &crt, err) != 0 || read_pem(dir, "tls.key", &key, err) != 0)
+    if (dc_small_file_read_text(dir, "tls.crt", PEM_MAX, &crt, err) != 0 ||
+        dc_small_file_read_text(dir, "tls.key", PEM_MAX, &key, err) != 0)
         return -1;
     int rc = dc_signed_token_create(crt, key, text, ret, err);
     return rc == 0 ? 0 : dc_wrap(err, "%s", dir);
@@ -198,7 +174,7 @@ int dc_signed_token_verify(const char *dir, const char *common_name, const char 
         ERR_clear_error();
         return dc_fail(err, DC_DENIED, 0, "the token is damaged");
     }
-    if (read_pem(dir, "ca.crt", &ca_pem, err) != 0)
+    if (dc_small_file_read_text(dir, "ca.crt", PEM_MAX, &ca_pem, err) != 0)
         return -1;
     int rc = check_cert(x, ca_pem, common_name, err);
     if (rc == 0 && !is_signed(x, said, &signature))

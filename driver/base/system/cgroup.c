@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/system/thread.h"
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 
 /* cgroup v1 reports "no limit" for memory as a number just below 2^63. */
@@ -65,15 +66,6 @@ static uint64_t find_lowest_limit(const char *root, const char *hierarchy, char 
     return lowest;
 }
 
-/* Returns whether the comma-separated list contains the cgroup controller. Modifies `list`. */
-static bool lists_controller(char *list, const char *controller)
-{
-    while (list)
-        if (strcmp(strsep(&list, ","), controller) == 0)
-            return true;
-    return false;
-}
-
 static uint64_t find_limit(const char *root, const char *controller, limit_reader *read_limit)
 {
     uint64_t lowest = NO_LIMIT;
@@ -89,9 +81,9 @@ static uint64_t find_limit(const char *root, const char *controller, limit_reade
     while (getline(&line, &size, groups) > 0) {
         char *group = line;
         const bool is_v2 = strcmp(strsep(&group, ":"), "0") == 0;
-        char *controllers = strsep(&group, ":");
+        const char *controllers = strsep(&group, ":");
 
-        if (!group || (!is_v2 && !lists_controller(controllers, controller)))
+        if (!group || (!is_v2 && !dc_comma_list_contains(controllers, controller)))
             continue;
         const uint64_t limit =
             find_lowest_limit(root, is_v2 ? "" : controller, group, read_limit);

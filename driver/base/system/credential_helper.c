@@ -7,44 +7,17 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/spawn.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 #define CHILD_OUTPUT_MAX (1 * DC_MIB) /* Tokens are only a few KiB. */
 #define WAIT_MS          60000u       /* The user may have to log in interactively. */
-
-/*
- * Spawns the program with an empty signal mask and default SIGPIPE, so that Ctrl-C stops it
- * even if the caller blocks signals.
- */
-static int start_program(const struct dc_child *p, int in, int out, pid_t *ret)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
-    sigset_t none, pipe_only;
-
-    sigemptyset(&none);
-    sigemptyset(&pipe_only);
-    sigaddset(&pipe_only, SIGPIPE);
-    (void)posix_spawn_file_actions_init(&files);
-    (void)posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-    if (in >= 0)
-        (void)posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-    (void)posix_spawnattr_init(&attr);
-    (void)posix_spawnattr_setsigmask(&attr, &none);
-    (void)posix_spawnattr_setsigdefault(&attr, &pipe_only);
-    (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    int rc = posix_spawnp(ret, p->args[0], &files, &attr, p->args, p->env ? p->env : environ);
-    (void)posix_spawnattr_destroy(&attr);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return rc;
-}
 
 /* Reads the child's output until end of file or the timeout. */
 static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
@@ -96,7 +69,9 @@ int dc_child_run(const struct dc_child *p, struct dc_buf *ret, struct dc_err *er
     if (pipe2(fds, O_CLOEXEC) != 0)
         return dc_fail(err, DC_INTERNAL, errno, "pipe");
     dc_autoclose int in = fds[0];
-    int rc = start_program(p, input, fds[1], &pid);
+    const struct dc_spawn child = {
+        .args = p->args, .env = p->env, .input = input, .output = fds[1]};
+    int rc = dc_spawn(&child, &pid);
     (void)close(fds[1]);
     if (rc != 0)
         return dc_fail(err, DC_NOT_FOUND, rc, "it cannot be started%s%s", hint[0] ? ": " : "",

@@ -4,6 +4,18 @@
 
 #include <string.h>
 
+bool dc_comma_list_contains(const char *list, const char *item)
+{
+    for (list += strspn(list, ","); *list; list += strspn(list, ",")) {
+        const size_t len = strcspn(list, ",");
+
+        if (strncmp(list, item, len) == 0 && !item[len])
+            return true;
+        list += len;
+    }
+    return false;
+}
+
 bool dc_strings_contain(const char *const *texts, size_t n, const char *text)
 {
     for (size_t i = 0; i < n; i++)

@@ -6,6 +6,8 @@
 
 #include "base/text/json.h"
 
+/* Returns whether a comma-separated list contains item. No list contains "". */
+bool dc_comma_list_contains(const char *list, const char *item);
 /* texts may be NULL when n is 0. */
 bool dc_strings_contain(const char *const *texts, size_t n, const char *text);
 /*

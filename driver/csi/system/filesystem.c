@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/spawn.h"
 #include "decant/cleanup.h"
 
 /*
@@ -78,9 +77,6 @@ static void read_output_tail(int fd, char words[OUTPUT_TAIL_MAX])
     words[len] = '\0';
 }
 
-/* The descriptor on which the child inherits the image lock. */
-#define HELD_FD 3
-
 /*
  * Starts a program with default signal handling and its output on `out`. It inherits `device`
  * and `lock` only to keep them open.
@@ -88,32 +84,16 @@ static void read_output_tail(int fd, char words[OUTPUT_TAIL_MAX])
 static int spawn_program(char *const argv[], int out, int device, int lock, pid_t *ret,
                          struct dc_err *err)
 {
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
-    sigset_t none, all;
     char *const env[] = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", NULL};
+    const struct dc_spawn child = {.args = argv,
+                                   .env = env,
+                                   .input = device,
+                                   .output = out,
+                                   .errors = out,
+                                   .extra = lock,
+                                   .resets_all_signals = true};
+    const int rc = dc_spawn(&child, ret);
 
-    (void)sigemptyset(&none);
-    (void)sigfillset(&all);
-    if (posix_spawn_file_actions_init(&files) != 0 || posix_spawnattr_init(&attr) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "start %s", argv[0]);
-    int rc = posix_spawn_file_actions_adddup2(&files, device, 0);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_adddup2(&files, out, 1);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_adddup2(&files, out, 2);
-    if (rc == 0) /* Do this last, because `device` or `out` may equal HELD_FD. */
-        rc = posix_spawn_file_actions_adddup2(&files, lock, HELD_FD);
-    if (rc == 0)
-        rc = posix_spawnattr_setsigmask(&attr, &none);
-    if (rc == 0)
-        rc = posix_spawnattr_setsigdefault(&attr, &all);
-    if (rc == 0)
-        rc = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    if (rc == 0)
-        rc = posix_spawnp(ret, argv[0], &files, &attr, argv, env);
-    (void)posix_spawn_file_actions_destroy(&files);
-    (void)posix_spawnattr_destroy(&attr);
     if (rc == ENOENT)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%s is not installed on this node", argv[0]);
     return rc == 0 ? 0 : dc_fail(err, DC_INTERNAL, rc, "start %s", argv[0]);

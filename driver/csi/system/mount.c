@@ -12,6 +12,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 
 /* Retries after a crash can stack mounts on one path, but never this many. */
@@ -216,12 +217,7 @@ int dc_path_inspect(const char *path, struct dc_path_info *ret, struct dc_err *e
 
 bool dc_has_mount_option(const char *options, const char *word)
 {
-    size_t len = strlen(word);
-
-    for (const char *at = options; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL)
-        if (strncmp(at, word, len) == 0 && (at[len] == ',' || at[len] == '\0'))
-            return true;
-    return false;
+    return options && dc_comma_list_contains(options, word);
 }
 
 /*

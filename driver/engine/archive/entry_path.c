@@ -6,27 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/text.h"
+
 const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW])
 {
-    static const char hex[] = "0123456789abcdef", more[] = "...";
-    size_t n = 0;
-
-    if (!*name)
-        name = ".";
-    for (; *name && n + 4 + sizeof more <= ENTRY_PATH_SHOW; name++) {
-        unsigned char c = (unsigned char)*name;
-
-        if (c >= 0x20 && c != 0x7f && c != '\\') {
-            ret[n++] = (char)c;
-            continue;
-        }
-        ret[n++] = '\\';
-        ret[n++] = 'x';
-        ret[n++] = hex[c >> 4];
-        ret[n++] = hex[c & 15];
-    }
-    memcpy(ret + n, *name ? more : "", *name ? sizeof more : 1);
-    return ret;
+    return dc_escape_with_ellipsis(name[0] ? name : ".", ret, ENTRY_PATH_SHOW);
 }
 
 /*

@@ -17,7 +17,10 @@
 
 #define NAME_SHOWN 100
 
-/* File names can contain any bytes, but a Kubernetes status must be valid UTF-8. */
+/*
+ * Unlike dc_escape_unprintable(), this produces only ASCII. The agent replaces all other bytes
+ * in this report, which may come from a reader pod, before it is stored in a status.
+ */
 static const char *escape_name(const char *name, char ret[NAME_SHOWN])
 {
     size_t n = 0;

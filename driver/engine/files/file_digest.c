@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/text/base64.h"
+#include "base/text/hex.h"
 #include "base/text/text.h"
 
 #define GIT "git:"
@@ -141,7 +142,6 @@ bool file_digest_from_base64(const char *algorithm, const char *coded, char ret[
         len != known[k].bytes)
         return false;
     int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", known[k].name);
-    for (size_t i = 0; i < len; i++)
-        n += snprintf(ret + n, 3, "%02x", (unsigned char)raw[i]);
+    (void)dc_hex_encode(raw, len, ret + n);
     return true;
 }

@@ -56,8 +56,7 @@ bool chain_resume_load(struct dc_fill *f, const struct journal *j)
     const struct pipeline *p = &f->source.readers[0].pipe;
     struct saved_digest digest = {.at = j->digest_at};
 
-    if (j->digest_state)
-        digest.len = journal_decode_hex(j->digest_state, digest.state, sizeof digest.state);
+    digest.len = journal_decode_digest(j, digest.state, sizeof digest.state);
     if (strcmp(j->chain_index, chain_resume_get_identity(f)) != 0 ||
         j->chain.point.out > j->chain.at || !can_continue_at(p->source, j->chain.point.in))
         return false;

@@ -159,9 +159,7 @@ static enum resume_result restore_digest(struct dc_fill *f, const struct journal
                                                                    : RESUME_START_OVER;
     if (!j->durable[0] && !j->bits)
         return RESUME_OK;
-    saved->len = j->digest_state
-                     ? journal_decode_hex(j->digest_state, saved->state, sizeof saved->state)
-                     : 0;
+    saved->len = journal_decode_digest(j, saved->state, sizeof saved->state);
     saved->at = j->digest_at;
     saved->sum = f->checkpoint.written.sum;
     if (strcmp(j->digest, f->request.algorithm) != 0 || saved->len == 0 ||

@@ -12,6 +12,7 @@
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
+#include "base/text/hex.h"
 #include "base/text/json.h"
 
 #define MAGIC "decant-journal 1 "
@@ -20,24 +21,14 @@
 
 char *journal_encode_hex(const void *bytes, size_t len)
 {
-    char *text = calloc(2 * len + 1, 1);
+    char *text = malloc(2 * len + 1);
 
-    for (size_t i = 0; text && i < len; i++)
-        (void)snprintf(text + 2 * i, 3, "%02x", ((const uint8_t *)bytes)[i]);
-    return text;
+    return text ? dc_hex_encode(bytes, len, text) : NULL;
 }
 
-size_t journal_decode_hex(const char *text, uint8_t *ret, size_t max)
+size_t journal_decode_digest(const struct journal *j, uint8_t *ret, size_t max)
 {
-    static const char digits[] = "0123456789abcdef";
-    size_t len = strlen(text) / 2;
-
-    if (strlen(text) % 2 != 0 || len > max || strspn(text, digits) != 2 * len)
-        return 0;
-    for (size_t i = 0; i < len; i++)
-        ret[i] = (uint8_t)((strchr(digits, text[2 * i]) - digits) << 4 |
-                           (strchr(digits, text[2 * i + 1]) - digits));
-    return len;
+    return j->digest_state ? dc_hex_decode(j->digest_state, ret, max) : 0;
 }
 
 /* The numbers in the object "chain". */
@@ -165,8 +156,8 @@ static bool parse_chain(const json_t *root, struct journal *j)
             return false;
         memcpy((char *)j + chain_numbers[i].offset, &n, sizeof n);
     }
-    (void)journal_decode_hex(dc_json_text_or_empty(chain, "firstSkipped"), (uint8_t *)name,
-                             sizeof j->unpacked.counts.first_skipped - 1);
+    (void)dc_hex_decode(dc_json_text_or_empty(chain, "firstSkipped"), (uint8_t *)name,
+                        sizeof j->unpacked.counts.first_skipped - 1);
     return parse_text_field(chain, "index", j->chain_index, sizeof j->chain_index);
 }
 

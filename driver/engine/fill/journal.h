@@ -73,8 +73,8 @@ int journal_write_text(const char *path, const char *text, struct dc_err *err);
 
 /* Returns hexadecimal text that the caller frees, or NULL if out of memory. */
 char *journal_encode_hex(const void *bytes, size_t len);
-/* Returns the number of bytes, or 0 if the text is invalid or exceeds `max`. */
-size_t journal_decode_hex(const char *text, uint8_t *ret, size_t max);
+/* Decodes j->digest_state. Returns its length, or 0 if it is missing, invalid or too long. */
+size_t journal_decode_digest(const struct journal *j, uint8_t *ret, size_t max);
 
 /* Convert a journal to and from text, without file access. */
 char *journal_print(const struct journal *j, struct dc_err *err);

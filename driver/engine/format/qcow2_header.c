@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "format/qcow2.h"
 
 /* --- Table entries --- */
@@ -189,14 +190,13 @@ static const struct {
 #define KNOWN_INCOMPATIBLE 0x1full
 #define AUTOCLEAR_RAW_DATA 2ull
 
-/* Copies an untrusted string for logging, replacing anything but printable ASCII. */
+/* Escapes an untrusted name for messages. It need not be NUL-terminated. */
 static void copy_printable(const uint8_t *from, size_t len, char ret[DC_QCOW2_NAME])
 {
-    size_t n = DC_MIN(len, (size_t)DC_QCOW2_NAME - 1), i;
+    char name[DC_QCOW2_NAME] = "";
 
-    for (i = 0; i < n && from[i]; i++)
-        ret[i] = (char)(from[i] >= ' ' && from[i] < 0x7f ? from[i] : '?');
-    ret[i] = 0;
+    memcpy(name, from, DC_MIN(len, sizeof name - 1));
+    (void)dc_escape_unprintable(name, ret, DC_QCOW2_NAME);
 }
 
 /* Looks up the name of the lowest unknown incompatible feature bit. */

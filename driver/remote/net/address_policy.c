@@ -16,6 +16,7 @@
 
 #include "base/num.h"
 #include "base/system/sandbox_broker.h"
+#include "base/text/hex.h"
 #include "decant/cleanup.h"
 #include "decant/source.h"
 #include "net/connection_checks.h"
@@ -72,8 +73,7 @@ static bool route_has_gateway_ipv6(const char *line, const uint8_t *address)
 {
     char text[2 * 16 + 1], hop[2 * 16 + 1];
 
-    for (size_t i = 0; i < 16; i++)
-        (void)snprintf(text + 2 * i, 3, "%02x", address[i]);
+    (void)dc_hex_encode(address, 16, text);
     return sscanf(line, "%*s %*s %*s %*s %32s", hop) == 1 && strcmp(hop, text) == 0;
 }
 

@@ -90,7 +90,8 @@ static void paths_are_escaped_and_shortened_for_messages(void **state)
     (void)state;
 
     assert_string_equal(entry_path_show("plain \xc3\xa4", show), "plain \xc3\xa4");
-    assert_string_equal(entry_path_show("a\n\x1b[1m\x7f\\", show), "a\\x0a\\x1b[1m\\x7f\\x5c");
+    assert_string_equal(entry_path_show("a\n\x1b[1m\x7f\\", show), "a\\n\\x1b[1m\\x7f\\");
+    assert_string_equal(entry_path_show("\302\233\377", show), "\\u009b\\xff");
     assert_string_equal(entry_path_show("", show), ".");
 
     memset(name, 'a', sizeof name);

@@ -220,7 +220,7 @@ static void signing_needs_a_valid_key(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
     assert_int_equal(dc_signed_token_create_from_dir("/nonexistent", "{}", &pass, &err), -1);
-    assert_int_equal(err.kind, DC_DEVICE);
+    assert_int_equal(err.kind, DC_NOT_FOUND);
     assert_null(pass);
 }
 

@@ -143,7 +143,7 @@ static void errors_quote_feature_and_backing_file_names(void **state)
     memcpy(q.file + 216, "x.raw", 5);
     t_qcow2_put64(&q, 72, 1 << 7);
     assert_int_equal(check(&q, &h, &err), -1);
-    assert_non_null(strstr(err.msg, "(bit 7, time travel?[2J)"));
+    assert_non_null(strstr(err.msg, "(bit 7, time travel\\x1b[2J)"));
     t_qcow2_put64(&q, 72, 1 << 2);
     assert_int_equal(check(&q, &h, &err), -1);
     assert_non_null(strstr(err.msg, "another file, x.raw;"));
