@@ -55,8 +55,7 @@ static struct cache_summary summarize_cache(const struct dc_view *view,
 
 static bool lacks_version(const json_t *import)
 {
-    const json_t *probed =
-        dc_json_find(dc_json_at(import, "status.conditions"), "type", "Probed");
+    const json_t *probed = dc_json_condition(import, "Probed");
 
     return dc_json_text_is(probed, "status", "True") &&
            dc_json_int(probed, "observedGeneration") ==

@@ -77,7 +77,7 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
         .node = dc_get_writer_node(&s->observed),
         .digest = p->populated[0]
                       ? p->populated
-                      : dc_text(dc_json_annotation(s->volume, DC_ANNOTATION_POPULATED)),
+                      : dc_json_annotation_or_empty(s->volume, DC_ANNOTATION_POPULATED),
         .left_out = dc_json_annotation(p->populated[0] ? s->temporary_pvc : s->volume,
                                        DC_ANNOTATION_LEFT_OUT),
         .is_digest_inherited =

@@ -83,13 +83,6 @@ static const struct {
     [HAS_UPLOAD] = {"Upload", DC_KUBE_GROUP "/upload-target"},
 };
 
-static const char *get_annotation(const json_t *claim, const char *key)
-{
-    const char *value = dc_json_annotation(claim, key);
-
-    return value ? value : "";
-}
-
 /*
  * Returns false for a PVC that already has data or another source, such as one restored from a
  * backup. A restored DataVolume PVC keeps CDI's annotations, but may have lost its source.
@@ -100,7 +93,8 @@ static bool needs_data_source(const json_t *claim)
 
     return !json_object_get(spec, "dataSourceRef") && !json_object_get(spec, "dataSource") &&
            !dc_json_str(spec, "volumeName") &&
-           strcmp(get_annotation(claim, ANNOTATION_PREFIX "pod.phase"), "Succeeded") != 0 &&
+           strcmp(dc_json_annotation_or_empty(claim, ANNOTATION_PREFIX "pod.phase"),
+                  "Succeeded") != 0 &&
            !dc_json_annotation(claim, ANNOTATION_PREFIX "populatedFor") &&
            !dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR);
 }
@@ -115,21 +109,22 @@ static bool is_source_known(const char *source)
  */
 static bool is_clone(const json_t *claim)
 {
-    return strchr(get_annotation(claim, ANNOTATION_CLONE), '/') &&
+    return strchr(dc_json_annotation_or_empty(claim, ANNOTATION_CLONE), '/') &&
            !dc_json_annotation(claim, ANNOTATION_CLONED);
 }
 
 static enum claim_category classify_annotated(const json_t *claim)
 {
-    const char *source = get_annotation(claim, ANNOTATION_SOURCE);
+    const char *source = dc_json_annotation_or_empty(claim, ANNOTATION_SOURCE);
 
     if (!needs_data_source(claim))
         return OTHER;
     if (!dc_json_annotation(claim, ANNOTATION_SOURCE) &&
         !dc_json_annotation(claim, ANNOTATION_ENDPOINT))
         return is_clone(claim) ? CLONE : OTHER;
-    return is_source_known(source) && (strcmp(source, "none") == 0 ||
-                                       get_annotation(claim, ANNOTATION_ENDPOINT)[0])
+    return is_source_known(source) &&
+                   (strcmp(source, "none") == 0 ||
+                    dc_json_annotation_or_empty(claim, ANNOTATION_ENDPOINT)[0])
                ? IMPORT
                : INVALID_IMPORT;
 }
@@ -171,7 +166,7 @@ static bool add_source(json_t *response, const json_t *claim, enum claim_categor
 
 static json_t *describe_refusal(const json_t *claim, enum claim_category target)
 {
-    const char *source = get_annotation(claim, ANNOTATION_SOURCE);
+    const char *source = dc_json_annotation_or_empty(claim, ANNOTATION_SOURCE);
 
     if (target == REFUSED)
         return json_sprintf("PVC %s does not accept uploads, because it was not created for "
@@ -275,7 +270,7 @@ static json_t *make_datavolume(const json_t *claim)
     if (class_name)
         (void)dc_json_put(storage, "storageClassName", json_string(class_name));
     return json_pack("{s{so ss}}", "spec", "storage", storage, "contentType",
-                     get_annotation(claim, ANNOTATION_PREFIX "contentType"));
+                     dc_json_annotation_or_empty(claim, ANNOTATION_PREFIX "contentType"));
 }
 
 static bool add_storage(json_t *response, const json_t *claim, const json_t *wanted)

@@ -25,7 +25,7 @@ json_t *dc_condition_make(const char *type, bool is, const char *reason, const c
 bool dc_condition_put(json_t *status, const char *type, const char *value, const char *reason,
                       const char *message, const char *now)
 {
-    json_t *old = dc_json_find(json_object_get(status, "conditions"), "type", type);
+    json_t *old = dc_json_status_condition(status, type);
     json_t *condition = json_pack("{ss ss ss ss ss}", "type", type, "status", value, "reason",
                                   reason, "message", message, "lastTransitionTime",
                                   dc_json_text_is(old, "status", value)
@@ -47,8 +47,7 @@ void dc_condition_remove(json_t *status, const char *type)
 
 const json_t *dc_readiness_find_unmet(const json_t *operation)
 {
-    const json_t *condition =
-        dc_json_find(dc_json_at(operation, "status.conditions"), "type", DC_WORKLOAD_READY);
+    const json_t *condition = dc_json_condition(operation, DC_WORKLOAD_READY);
 
     return dc_json_text_is(condition, "status", "True") ? NULL : condition;
 }

@@ -7,7 +7,6 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "base/time/clock.h"
 
 /*
  * A step that copies no data, such as stopping a workload, counts as failing after this long.
@@ -100,18 +99,6 @@ static bool needs_user(const char *reason)
     return HAS(claim_waits, reason) || HAS(other_waits, reason);
 }
 
-static const json_t *find_condition(const json_t *object, const char *key, const char *value)
-{
-    return dc_json_find(dc_json_at(object, "status.conditions"), key, value);
-}
-
-static int64_t get_time_ms(const json_t *object, const char *path)
-{
-    int64_t ms;
-
-    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms) ? ms : 0;
-}
-
 static struct dc_activity describe_condition(enum dc_state state, const json_t *condition)
 {
     return (struct dc_activity){state, 0, dc_json_text_or_empty(condition, "reason"),
@@ -122,7 +109,7 @@ static struct dc_activity classify_population(const json_t *object, const json_t
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, populated);
 
-    a.failing_ms = get_time_ms(object, "status.failingSince");
+    a.failing_ms = dc_time_ms(object, "status.failingSince");
     if (dc_json_text_is(object, "status.phase", "Succeeded"))
         a.state = DC_STATE_DONE;
     else if (dc_json_text_is(object, "status.phase", "Failed") || HAS(claim_waits, a.reason))
@@ -142,28 +129,30 @@ static struct dc_activity classify_stalled(const json_t *object, const json_t *s
      * while nothing is wrong.
      */
     const json_t *origin =
-        HAS(retried_errors, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
+        HAS(retried_errors, a.reason)
+            ? dc_json_find(dc_json_at(object, "status.conditions"), "reason", a.reason)
+            : stalled;
 
     /* A restore that was rejected before it began leaves nothing to repair. */
-    if (find_condition(object, "type", "Complete") && !dc_json_at(object, "status.startTime") &&
+    if (dc_json_condition(object, "Complete") && !dc_json_at(object, "status.startTime") &&
         dc_json_text_is(object, "status.phase", "Failed"))
         a.state = DC_STATE_DONE;
     else if (dc_json_text_is(object, "status.phase", "Failed") ||
              !(HAS(retried_errors, a.reason) || HAS(stalled_errors, a.reason)))
         a.state = DC_STATE_WAITING;
     else
-        a.failing_ms = get_time_ms(origin, "lastTransitionTime");
+        a.failing_ms = dc_time_ms(origin, "lastTransitionTime");
     return a;
 }
 
 static struct dc_activity classify_reconciling(const json_t *object, const json_t *reconciling)
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, reconciling);
-    const int64_t since_ms = get_time_ms(reconciling, "lastTransitionTime");
+    const int64_t since_ms = dc_time_ms(reconciling, "lastTransitionTime");
 
     /* Missing agents and worker pods are reported for the PVCs that need them. */
     if (needs_user(a.reason) ||
-        dc_json_text_is(find_condition(object, "type", "Probed"), "reason", "NoAgent"))
+        dc_json_text_is(dc_json_condition(object, "Probed"), "reason", "NoAgent"))
         a.state = DC_STATE_WAITING;
     else if (HAS(retried_errors, a.reason))
         a.failing_ms = since_ms;
@@ -178,7 +167,7 @@ static struct dc_activity classify_datavolume(const json_t *object)
     static const char *const waiting[] = {"PendingPopulation", "UploadReady",
                                           "WaitForFirstConsumer"};
     struct dc_activity a =
-        describe_condition(DC_STATE_PROGRESSING, find_condition(object, "type", "Bound"));
+        describe_condition(DC_STATE_PROGRESSING, dc_json_condition(object, "Bound"));
 
     if (dc_json_text_is(object, "status.phase", "Succeeded"))
         a.state = DC_STATE_DONE;
@@ -191,10 +180,10 @@ static struct dc_activity classify_datavolume(const json_t *object)
 /* Recognise the kind by its conditions, because list items may lack the `kind` field. */
 struct dc_activity dc_activity_of(const json_t *object)
 {
-    const json_t *populated = find_condition(object, "type", "Populated");
-    const json_t *stalled = find_condition(object, "type", "Stalled");
-    const json_t *reconciling = find_condition(object, "type", "Reconciling");
-    const json_t *ready = find_condition(object, "type", "Ready");
+    const json_t *populated = dc_json_condition(object, "Populated");
+    const json_t *stalled = dc_json_condition(object, "Stalled");
+    const json_t *reconciling = dc_json_condition(object, "Reconciling");
+    const json_t *ready = dc_json_condition(object, "Ready");
 
     if (populated)
         return classify_population(object, populated);
@@ -202,7 +191,7 @@ struct dc_activity dc_activity_of(const json_t *object)
         return classify_stalled(object, stalled);
     if (reconciling)
         return classify_reconciling(object, reconciling);
-    if (find_condition(object, "type", "Bound"))
+    if (dc_json_condition(object, "Bound"))
         return classify_datavolume(object);
     const bool awaits_upload =
         dc_json_text_is(ready, "reason", "NoClaim") ||

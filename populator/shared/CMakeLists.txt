@@ -16,7 +16,7 @@ decant_library(shared CONVERSION
         volumes/permitted_routes.c
         volumes/device_clone.c volumes/new_pv_binding.c volumes/node_selection.c volumes/quantity.c volumes/quota.c
         volumes/read_lock.c volumes/retention_change.c volumes/scratch_class.c volumes/temporary_snapshot.c volumes/unreachable_volumes.c
-        volumes/unwritten_periods.c volumes/upgrade_exception.c
+        volumes/unwritten_periods.c volumes/operation_copy.c volumes/upgrade_exception.c
         worker_pod/call_pod.c worker_pod/worker_affinity.c worker_pod/worker_image.c worker_pod/worker_launch.c
         worker_pod/worker_pod.c worker_pod/worker_settings.c worker_pod/worker_state.c
     LINK decant_recovery decant_age decant_base decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime decant_rpc)

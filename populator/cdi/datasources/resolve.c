@@ -5,11 +5,11 @@
  */
 #include "datasources/datasources.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/planned_condition.h"
 #include "runtime/storage/claim_data.h"
 
 /* --- Resolving the reference --- */
@@ -110,42 +110,31 @@ void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_obs
 
 /* --- Readiness --- */
 
-__attribute__((format(printf, 3, 4))) static void set_reason(struct dc_ds_plan *p,
-                                                             const char *reason,
-                                                             const char *fmt, ...)
-{
-    va_list args;
-
-    p->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
-    va_end(args);
-}
-
 /* Explain why the DataSource does not resolve to a PVC or snapshot. */
 static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 {
     const struct dc_ds_ref *named = &o->referenced;
 
     if (named->kind != DC_DS_DATASOURCE)
-        set_reason(p, "NoSource", "spec.source is empty; expected pvc, snapshot or dataSource");
+        dc_set_reason(p, "NoSource",
+                      "spec.source is empty; expected pvc, snapshot or dataSource");
     else if (strcmp(named->ns, o->self.ns) != 0)
-        set_reason(p, "CrossNamespaceReference",
-                   "spec.source.dataSource is in namespace %s; expected a DataSource in %s",
-                   named->ns, o->self.ns);
+        dc_set_reason(p, "CrossNamespaceReference",
+                      "spec.source.dataSource is in namespace %s; expected a DataSource in %s",
+                      named->ns, o->self.ns);
     else if (strcmp(named->name, o->self.name) == 0)
-        set_reason(
+        dc_set_reason(
             p, "SelfReference",
             "spec.source.dataSource references this DataSource itself; expected another one");
     else if (!o->next_exists)
-        set_reason(p, "NotFound", "DataSource %s/%s does not exist", named->ns, named->name);
+        dc_set_reason(p, "NotFound", "DataSource %s/%s does not exist", named->ns, named->name);
     else if (o->next.kind == DC_DS_DATASOURCE)
-        set_reason(p, "MaxReferenceDepthReached",
-                   "DataSource %s references another DataSource, %s; expected one that "
-                   "references a PVC or snapshot",
-                   named->name, o->next.name);
+        dc_set_reason(p, "MaxReferenceDepthReached",
+                      "DataSource %s references another DataSource, %s; expected one that "
+                      "references a PVC or snapshot",
+                      named->name, o->next.name);
     else
-        set_reason(p, "NoSource", "spec.source of DataSource %s is empty", named->name);
+        dc_set_reason(p, "NoSource", "spec.source of DataSource %s is empty", named->name);
 }
 
 static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)
@@ -155,26 +144,27 @@ static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)
     bool follows = phase[0] && strcmp(phase, "Succeeded") != 0;
 
     if (o->origin.unfilled)
-        set_reason(p, "Failed",
-                   "PVC %s/%s is bound to a volume that was not populated from its source", ns,
-                   name);
+        dc_set_reason(p, "Failed",
+                      "PVC %s/%s is bound to a volume that was not populated from its source",
+                      ns, name);
     else if (follows)
-        set_reason(p, phase, "PVC %s/%s is not populated yet: its DataVolume has the phase %s",
-                   ns, name, phase);
+        dc_set_reason(p, phase,
+                      "PVC %s/%s is not populated yet: its DataVolume has the phase %s", ns,
+                      name, phase);
     else if (o->origin.exists || phase[0])
-        set_reason(p, "Pending", "PVC %s/%s has no volume yet", ns, name);
+        dc_set_reason(p, "Pending", "PVC %s/%s has no volume yet", ns, name);
     else
-        set_reason(p, "NotFound", "PVC %s/%s does not exist", ns, name);
+        dc_set_reason(p, "NotFound", "PVC %s/%s does not exist", ns, name);
 }
 
 static void plan_snapshot(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 {
     if (o->origin.exists)
-        set_reason(p, "SnapshotNotReady", "VolumeSnapshot %s/%s is not ready to use",
-                   p->origin.ns, p->origin.name);
+        dc_set_reason(p, "SnapshotNotReady", "VolumeSnapshot %s/%s is not ready to use",
+                      p->origin.ns, p->origin.name);
     else
-        set_reason(p, "NotFound", "VolumeSnapshot %s/%s does not exist", p->origin.ns,
-                   p->origin.name);
+        dc_set_reason(p, "NotFound", "VolumeSnapshot %s/%s does not exist", p->origin.ns,
+                      p->origin.name);
 }
 
 void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret)
@@ -185,7 +175,7 @@ void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret)
     } else if (o->origin.exists && o->origin.ready) {
         ret->ready = true;
         /* Keep CDI's exact message, which scripts compare. */
-        set_reason(ret, "Ready", "DataSource is ready to be consumed");
+        dc_set_reason(ret, "Ready", "DataSource is ready to be consumed");
     } else if (ret->origin.kind == DC_DS_CLAIM) {
         plan_claim(o, ret);
     } else {

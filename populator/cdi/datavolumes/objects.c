@@ -436,7 +436,7 @@ json_t *dc_dv_labels_make(const json_t *dv, const json_t *claim, const json_t *o
 
 /* --- The status --- */
 
-static json_t *make_condition(const char *type, const struct dc_dv_condition *c,
+static json_t *make_condition(const char *type, const struct dc_planned_condition *c,
                               const json_t *previous, const char *now)
 {
     return dc_condition_make(type, c->is, c->reason, c->message,

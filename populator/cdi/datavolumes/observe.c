@@ -124,8 +124,7 @@ static void observe_error(const json_t *error, const json_t *condition,
 static void observe_population(const json_t *population, struct dc_dv_observed *o)
 {
     const json_t *status = dc_json_at(population, "status");
-    const json_t *condition =
-        dc_json_find(json_object_get(status, "conditions"), "type", "Populated");
+    const json_t *condition = dc_json_status_condition(status, "Populated");
     const char *phase = dc_json_text_or_empty(status, "phase");
 
     for (unsigned i = DC_PHASE_Pending; i <= DC_PHASE_Failed; i++)
@@ -410,8 +409,7 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
  */
 static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults *ret)
 {
-    const json_t *probed =
-        dc_json_find(dc_json_at(import, "status.conditions"), "type", "Probed");
+    const json_t *probed = dc_json_condition(import, "Probed");
     int64_t bytes = dc_json_int(import, "status.virtualSize");
 
     ret->image = true;
@@ -440,8 +438,7 @@ static enum dc_dv_size observe_size(struct dc_view *v, struct dc_dv_observation 
 /* Before the PVC exists, report a failed size probe as if it were a Population's error. */
 static void observe_probe_error(const json_t *import, struct dc_dv_observed *o)
 {
-    const json_t *probed =
-        dc_json_find(dc_json_at(import, "status.conditions"), "type", "Probed");
+    const json_t *probed = dc_json_condition(import, "Probed");
 
     if (o->size != DC_DV_SIZE_PROBING || !dc_json_text_is(probed, "status", "False"))
         return;

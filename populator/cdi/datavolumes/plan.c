@@ -2,7 +2,6 @@
 /* datavolumes/plan.c - the phase, conditions and events of a DataVolume. */
 #include "datavolumes/plan.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -85,83 +84,72 @@ static bool lacks_source(const struct dc_dv_observed *o)
             o->reference.state != DC_DV_REFERENCE_FORBIDDEN);
 }
 
-__attribute__((format(printf, 4, 5))) static void set_condition(struct dc_dv_condition *c,
-                                                                bool is, const char *reason,
-                                                                const char *fmt, ...)
-{
-    va_list args;
-
-    c->is = is;
-    c->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(c->message, sizeof c->message, fmt, args);
-    va_end(args);
-}
-
-static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_condition *c)
+static void report_no_claim(const struct dc_dv_observed *o, struct dc_planned_condition *c)
 {
     if (lacks_modes(o) && o->class_without_modes)
-        set_condition(
+        dc_plan_condition(
             c, false, "ErrClaimNotValid",
             "StorageProfile %s provides no accessModes for this PVC, and the StorageClass's "
             "provisioner has no CSIDriver object. Set spec.claimPropertySets in the profile",
             o->class_without_modes);
     else if (lacks_modes(o))
-        set_condition(
+        dc_plan_condition(
             c, false, "ErrClaimNotValid",
             "waiting for the StorageClass (or a default one) to be created: its StorageProfile "
             "provides the accessModes and volumeMode that spec.storage omits");
     else
-        set_condition(c, false, "NotFound", "No PVC found%s",
-                      o->pre_populated ? "; waiting for a restore to create it, because of the "
-                                         "annotation cdi.kubevirt.io/storage.prePopulated"
-                                       : "");
+        dc_plan_condition(c, false, "NotFound", "No PVC found%s",
+                          o->pre_populated
+                              ? "; waiting for a restore to create it, because of the "
+                                "annotation cdi.kubevirt.io/storage.prePopulated"
+                              : "");
 }
 
 /* Compute the Bound condition, which virt-controller checks for ErrExceededQuota. */
-static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c)
+static void plan_bound(const struct dc_dv_observed *o, struct dc_planned_condition *c)
 {
     if (!dc_dv_is_mirrored(o) && o->refusal.kind != DC_DV_ACCEPTED)
-        set_condition(c, false,
-                      o->refusal.kind == DC_DV_QUOTA ? "ErrExceededQuota" : "ErrClaimNotValid",
-                      "%s", o->refusal.message);
+        dc_plan_condition(
+            c, false, o->refusal.kind == DC_DV_QUOTA ? "ErrExceededQuota" : "ErrClaimNotValid",
+            "%s", o->refusal.message);
     else if (lacks_source(o))
-        set_condition(c, false, DC_DV_WITHOUT_SOURCE, "The source %s %s doesn't exist%s%s",
-                      o->missing_snapshot ? "snapshot" : "pvc", o->missing,
-                      o->reference.message[0] ? "; " : "", o->reference.message);
+        dc_plan_condition(c, false, DC_DV_WITHOUT_SOURCE, "The source %s %s doesn't exist%s%s",
+                          o->missing_snapshot ? "snapshot" : "pvc", o->missing,
+                          o->reference.message[0] ? "; " : "", o->reference.message);
     else if (dc_dv_lacks_origin(o))
-        set_condition(c, false,
-                      o->reference.state == DC_DV_REFERENCE_WAITS ? "DataSourceNotReady"
-                                                                  : "DataSourceNotAllowed",
-                      "%s", o->reference.message);
+        dc_plan_condition(c, false,
+                          o->reference.state == DC_DV_REFERENCE_WAITS ? "DataSourceNotReady"
+                                                                      : "DataSourceNotAllowed",
+                          "%s", o->reference.message);
     else if (dc_dv_lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
-        set_condition(
+        dc_plan_condition(
             c, false, "ErrClaimNotValid",
             "%s; create the DataVolume again with spec.storage.resources.requests.storage",
             o->source == DC_DV_CLONE
                 ? "the VolumeSnapshot does not report its size, and its PVC has been deleted"
                 : "the size of the image is not known until it is read");
     else if (dc_dv_lacks_size(o))
-        set_condition(c, false, "CloneSourceNotBound",
-                      "spec.storage has no size, so Decant needs that of the clone's source. "
-                      "Waiting until the source exists and has a volume");
+        dc_plan_condition(
+            c, false, "CloneSourceNotBound",
+            "spec.storage has no size, so Decant needs that of the clone's source. "
+            "Waiting until the source exists and has a volume");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
         report_no_claim(o, c);
     else if (!dc_dv_is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
-        set_condition(c, false, "ErrResourceExists",
-                      "the PVC %s already exists and does not belong to this DataVolume; "
-                      "delete one of them, or annotate the DataVolume with "
-                      "cdi.kubevirt.io/allowClaimAdoption=true to use the PVC as it is",
-                      o->name);
+        dc_plan_condition(c, false, "ErrResourceExists",
+                          "the PVC %s already exists and does not belong to this DataVolume; "
+                          "delete one of them, or annotate the DataVolume with "
+                          "cdi.kubevirt.io/allowClaimAdoption=true to use the PVC as it is",
+                          o->name);
     else if (o->claim.lost)
-        set_condition(
+        dc_plan_condition(
             c, false, "ClaimLost",
             "PVC %s has lost its PV and the data on it. Delete the PVC to populate a new one",
             o->name);
     else if (o->claim.bound)
-        set_condition(c, true, "Bound", "PVC %s Bound", o->name);
+        dc_plan_condition(c, true, "Bound", "PVC %s Bound", o->name);
     else
-        set_condition(c, false, "Pending", "PVC %s Pending", o->name);
+        dc_plan_condition(c, false, "Pending", "PVC %s Pending", o->name);
 }
 
 /*
@@ -169,21 +157,21 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
  * Population.
  */
 static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
-                         struct dc_dv_condition *c)
+                         struct dc_planned_condition *c)
 {
     char failure[DC_DV_TEXT_SIZE];
 
     dc_dv_describe_failure(o, failure);
     if (step == DC_DV_SUCCEEDED)
-        set_condition(c, false, "Completed", "%s", completed[o->source]);
+        dc_plan_condition(c, false, "Completed", "%s", completed[o->source]);
     else if (!dc_dv_is_mirrored(o))
-        set_condition(c, false, "", "%s", "");
+        dc_plan_condition(c, false, "", "%s", "");
     else if (dc_dv_has_problem(o) && !waits_for_source(o) && !is_source_busy(o))
-        set_condition(c, false, dc_dv_failure_reason(o), "%s", failure);
+        dc_plan_condition(c, false, dc_dv_failure_reason(o), "%s", failure);
     else if (step == DC_DV_RUNNING && o->population.phase >= DC_PHASE_Filling)
-        set_condition(c, true, "Pod is running", "the volume is being populated");
+        dc_plan_condition(c, true, "Pod is running", "the volume is being populated");
     else
-        set_condition(c, false, o->population.reason, "%s", o->population.message);
+        dc_plan_condition(c, false, o->population.reason, "%s", o->population.message);
 }
 
 /* Compute the Ready condition, with a reason only where CDI sets one. */
@@ -192,10 +180,10 @@ static void plan_ready(const struct dc_dv_observed *o, struct dc_dv_plan *p)
     bool quota = !dc_dv_is_mirrored(o) && o->refusal.kind == DC_DV_QUOTA;
 
     if (quota || lacks_source(o) || lacks_modes(o))
-        set_condition(&p->ready, false, p->bound.reason, "%s", p->bound.message);
+        dc_plan_condition(&p->ready, false, p->bound.reason, "%s", p->bound.message);
     else
-        set_condition(&p->ready, p->step == DC_DV_SUCCEEDED,
-                      p->running.is ? "TransferRunning" : "", "%s", "");
+        dc_plan_condition(&p->ready, p->step == DC_DV_SUCCEEDED,
+                          p->running.is ? "TransferRunning" : "", "%s", "");
 }
 
 static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)

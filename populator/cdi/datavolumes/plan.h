@@ -18,6 +18,7 @@
 
 #include "base/err.h"
 #include "plan/plan.h"
+#include "runtime/planned_condition.h"
 
 enum dc_dv_source { DC_DV_IMPORT, DC_DV_CLONE, DC_DV_UPLOAD };
 
@@ -143,19 +144,13 @@ enum dc_dv_action {
 /* Reason of conditions and Events when a clone's source is missing. */
 #define DC_DV_WITHOUT_SOURCE "CloneWithoutSource"
 
-struct dc_dv_condition {
-    bool is;
-    const char *reason; /* Static, or borrowed from the observation. */
-    char message[DC_DV_TEXT_SIZE];
-};
-
 struct dc_dv_plan {
     enum dc_dv_action action;
     uint64_t wait_ms; /* The delay for DC_DV_PAUSE. */
     enum dc_dv_step step;
     const char *progress;
     int64_t restarts;
-    struct dc_dv_condition bound, running, ready;
+    struct dc_planned_condition bound, running, ready;
     /* Reason of an Event to record if it differs from the last one, or NULL. */
     const char *event;
     /* Further reasons under which CDI's clients expect the same Event, or NULL. */

@@ -50,8 +50,7 @@ static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc
 {
     const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(image), dc_name(image));
     const char *phase = dc_json_text_or_empty(image, "status.phase");
-    const json_t *running =
-        dc_json_find(dc_json_at(image, "status.conditions"), "type", "Running");
+    const json_t *running = dc_json_condition(image, "Running");
     const char *reason = dc_json_text_or_empty(running, "reason");
     const char *used = dc_json_annotation(image, DC_IC_ANNOTATION_LAST_USE);
 

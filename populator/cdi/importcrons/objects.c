@@ -16,16 +16,9 @@
 #include "runtime/gitops_markers.h"
 #include "runtime/ignored_settings.h"
 
-int64_t dc_ic_parse_time(const char *text)
-{
-    int64_t ms;
-
-    return text && dc_clock_parse(text, &ms) ? ms / 1000 : 0;
-}
-
 int64_t dc_ic_created_s(const json_t *object)
 {
-    return dc_ic_parse_time(dc_json_str(object, "metadata.creationTimestamp"));
+    return dc_time_s(object, "metadata.creationTimestamp");
 }
 
 static json_t *make_labels(const json_t *cron)
@@ -386,17 +379,7 @@ json_t *dc_ic_build_digest_patch(const char *digest, int64_t next_s)
                      digest, DC_IC_ANNOTATION_POLLED, digest, DC_IC_ANNOTATION_NEXT_POLL, when);
 }
 
-static json_t *format_time(int64_t s)
-{
-    char text[DC_RFC3339_SIZE];
-
-    if (s == 0)
-        return NULL;
-    dc_clock_rfc3339(s * 1000, false, text);
-    return json_string(text);
-}
-
-static json_t *make_condition(const char *type, const struct dc_ic_condition *c,
+static json_t *make_condition(const char *type, const struct dc_planned_condition *c,
                               const json_t *previous, const char *now)
 {
     return dc_condition_make(type, c->is, c->reason, c->message,
@@ -480,7 +463,7 @@ json_t *dc_ic_build_status(const struct dc_ic_observed *o, const struct dc_ic_pl
         o->image.snapshot || (!o->has_image && o->wants_snapshots && !o->lacks_class);
     json_t *status = json_pack(
         "{ss so* so* s[oo]}", "sourceFormat", is_snapshot ? "snapshot" : "pvc",
-        "currentImports", imports, "lastExecutionTimestamp", format_time(plan->last_poll_s),
+        "currentImports", imports, "lastExecutionTimestamp", dc_time_to_json(plan->last_poll_s),
         "conditions", make_condition("Progressing", &plan->progressing, previous, now),
         make_condition("UpToDate", &plan->up_to_date, previous, now));
     struct dc_ignored ignored = {0};

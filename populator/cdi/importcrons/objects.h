@@ -27,8 +27,6 @@
 /* The annotation on a cloned image's DataVolume and PVC with the UID of the original image. */
 #define DC_IC_ANNOTATION_CLONED_FROM DC_PREFIX "cloned-from-image"
 
-/* Converts an RFC 3339 time to Unix seconds. Returns 0 if the text is NULL or invalid. */
-int64_t dc_ic_parse_time(const char *text);
 int64_t dc_ic_created_s(const json_t *object);
 
 /* A poll is an Import named "dataimportcron-UID". */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/time/clock.h"
 #include "registry/reference.h"
 
 #define KEEP 3 /* The default for spec.importsToKeep. */
@@ -36,7 +37,7 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     o->schedule_problem = s->schedule_problem.msg;
     dc_ic_poll_key(poll, s->source);
     o->spread = get_poll_jitter(s->source);
-    o->last_poll_s = dc_ic_parse_time(dc_json_str(cron, "status.lastExecutionTimestamp"));
+    o->last_poll_s = dc_time_s(cron, "status.lastExecutionTimestamp");
     /*
      * A time in the future comes from a wrong API server clock, and would suspend polling until
      * then.
@@ -44,7 +45,10 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     if (o->last_poll_s > o->now_s + DC_SCHEDULE_SKEW_S)
         o->last_poll_s = memory->polled_s <= o->now_s ? memory->polled_s : 0;
     o->created_s = dc_ic_created_s(cron);
-    o->asked_s = dc_ic_parse_time(dc_json_annotation(cron, DC_IC_ANNOTATION_NEXT_POLL));
+    int64_t asked_ms = 0;
+    (void)dc_clock_parse(dc_json_annotation_or_empty(cron, DC_IC_ANNOTATION_NEXT_POLL),
+                         &asked_ms);
+    o->asked_s = asked_ms / 1000;
 }
 
 /* deploy/cdi/admission.yaml has authorised any reference to another namespace. */
@@ -151,7 +155,7 @@ static enum dc_ic_poll observe_poll(struct dc_view *v, const json_t *cron,
     o->poll.begun_s = dc_ic_created_s(s->poll);
     if (dc_json_is_deleting(s->poll))
         return DC_IC_POLL_ENDING;
-    probed = dc_json_find(dc_json_at(s->poll, "status.conditions"), "type", "Probed");
+    probed = dc_json_condition(s->poll, "Probed");
     if (!is_condition_current(s->poll, probed))
         return DC_IC_POLL_RUNNING;
     if (dc_json_text_is(probed, "status", "True"))

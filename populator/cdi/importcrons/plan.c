@@ -5,7 +5,6 @@
  */
 #include "importcrons/plan.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -155,34 +154,21 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
 
 /* --- Conditions and events --- */
 
-__attribute__((format(printf, 4, 5))) static void set_condition(struct dc_ic_condition *c,
-                                                                bool is, const char *reason,
-                                                                const char *fmt, ...)
-{
-    va_list args;
-
-    c->is = is;
-    c->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(c->message, sizeof c->message, fmt, args);
-    va_end(args);
-}
-
-static void plan_progressing(const struct dc_ic_observed *o, struct dc_ic_condition *c)
+static void plan_progressing(const struct dc_ic_observed *o, struct dc_planned_condition *c)
 {
     if (!o->has_image || o->image.step == DC_IC_COMPLETE)
-        set_condition(c, false, "NoImport", "no import is running");
+        dc_plan_condition(c, false, "NoImport", "no import is running");
     else if (o->image.step == DC_IC_FAILED)
-        set_condition(c, false, "ImportFailed", "%s", o->image.problem);
+        dc_plan_condition(c, false, "ImportFailed", "%s", o->image.problem);
     else if (o->image.snapshot)
-        set_condition(c, true, "ImportProgressing", "VolumeSnapshot %s is being taken",
-                      o->image.name);
+        dc_plan_condition(c, true, "ImportProgressing", "VolumeSnapshot %s is being taken",
+                          o->image.name);
     else if (o->image.step == DC_IC_RUNNING)
-        set_condition(c, true, "ImportProgressing", "DataVolume %s is being populated",
-                      o->image.name);
+        dc_plan_condition(c, true, "ImportProgressing", "DataVolume %s is being populated",
+                          o->image.name);
     else
-        set_condition(c, false, "ImportScheduled", "DataVolume %s is waiting to be populated",
-                      o->image.name);
+        dc_plan_condition(c, false, "ImportScheduled",
+                          "DataVolume %s is waiting to be populated", o->image.name);
 }
 
 /* A single failed poll is tolerated; two in a row are reported. */
@@ -220,17 +206,18 @@ static bool cannot_record_version(const struct dc_ic_observed *o)
  * Reports the image as up to date, and explains if its format differs from what the
  * StorageProfile asks for.
  */
-static void report_up_to_date(const struct dc_ic_observed *o, struct dc_ic_condition *c)
+static void report_up_to_date(const struct dc_ic_observed *o, struct dc_planned_condition *c)
 {
     if (o->wants_claims && o->image.snapshot)
-        set_condition(c, true, "UpToDate",
-                      "%s is the latest version; it is kept as a snapshot until a DataVolume "
-                      "of that name has been restored from it%s%s",
-                      o->image.name, o->refusal[0] ? ": " : "", o->refusal);
+        dc_plan_condition(
+            c, true, "UpToDate",
+            "%s is the latest version; it is kept as a snapshot until a DataVolume "
+            "of that name has been restored from it%s%s",
+            o->image.name, o->refusal[0] ? ": " : "", o->refusal);
     else
-        set_condition(c, true, "UpToDate", "%s is the latest version%s%s", o->image.name,
-                      explain_missing_snapshot(o)[0] ? "; it is kept as a PVC: " : "",
-                      explain_missing_snapshot(o));
+        dc_plan_condition(c, true, "UpToDate", "%s is the latest version%s%s", o->image.name,
+                          explain_missing_snapshot(o)[0] ? "; it is kept as a PVC: " : "",
+                          explain_missing_snapshot(o));
 }
 
 static const char *explain_missing_digest(const struct dc_ic_observed *o)
@@ -241,44 +228,46 @@ static const char *explain_missing_digest(const struct dc_ic_observed *o)
                             : "the source has not been read yet";
 }
 
-static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_condition *c)
+static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_planned_condition *c)
 {
     const char *datasource = o->datasource.name;
 
     if (o->datasource.state == DC_IC_OTHER_CRON)
-        set_condition(c, false, "ErrDataSourceAlreadyManaged",
-                      "DataSource %s is already managed by DataImportCron %s; choose another "
-                      "managedDataSource",
-                      datasource, o->datasource.cron);
+        dc_plan_condition(
+            c, false, "ErrDataSourceAlreadyManaged",
+            "DataSource %s is already managed by DataImportCron %s; choose another "
+            "managedDataSource",
+            datasource, o->datasource.cron);
     else if (o->schedule_problem[0])
-        set_condition(c, false, "InvalidSchedule", "%s", o->schedule_problem);
+        dc_plan_condition(c, false, "InvalidSchedule", "%s", o->schedule_problem);
     else if (o->image_stream)
-        set_condition(c, false, "UnsupportedSource",
-                      "spec.template.spec.source.registry.imageStream is specific to OpenShift "
-                      "and not supported; create the DataImportCron again with url: "
-                      "docker://HOST/NAME:TAG");
+        dc_plan_condition(
+            c, false, "UnsupportedSource",
+            "spec.template.spec.source.registry.imageStream is specific to OpenShift "
+            "and not supported; create the DataImportCron again with url: "
+            "docker://HOST/NAME:TAG");
     else if (!o->digest[0])
-        set_condition(c, false, "NoDigest", "%s", explain_missing_digest(o));
+        dc_plan_condition(c, false, "NoDigest", "%s", explain_missing_digest(o));
     else if (!o->has_image && o->refusal[0])
-        set_condition(c, false, "Outdated", "the import cannot be created: %s", o->refusal);
+        dc_plan_condition(c, false, "Outdated", "the import cannot be created: %s", o->refusal);
     else if (!o->has_image)
-        set_condition(c, false, "Outdated", "the source has a new version");
+        dc_plan_condition(c, false, "Outdated", "the source has a new version");
     else if (is_version_unavailable(o))
-        set_condition(
+        dc_plan_condition(
             c, false, "VersionUnavailable",
             "version %s is not stored, and the source offers another version. %s", o->digest,
             o->digest_was_polled ? "Decant polls again; if the ETag or date differs for each "
                                    "request, use a checksum file"
                                  : "Set sourceDesiredDigest to the digest of a stored image");
     else if (!dc_ic_is_image_complete(o))
-        set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
-                      o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
+        dc_plan_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
+                          o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
     else if (cannot_record_version(o))
-        set_condition(c, false, "Outdated",
-                      "the source has a new version, which cannot be recorded: %s",
-                      o->poll.problem);
+        dc_plan_condition(c, false, "Outdated",
+                          "the source has a new version, which cannot be recorded: %s",
+                          o->poll.problem);
     else if (is_overdue(o))
-        set_condition(
+        dc_plan_condition(
             c, false, "PollFailed", "%s",
             o->poll.problem[0]
                 ? o->poll.problem
@@ -286,14 +275,15 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                   "Import whose name is dataimportcron- followed by this object's UID");
     else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED &&
              !dc_ic_is_image_current(o))
-        set_condition(c, false, "Outdated",
-                      "DataSource %s cannot be updated to reference %s: %s", datasource,
-                      o->image.name, o->datasource.refusal);
+        dc_plan_condition(c, false, "Outdated",
+                          "DataSource %s cannot be updated to reference %s: %s", datasource,
+                          o->image.name, o->datasource.refusal);
     else if (o->datasource.state == DC_IC_UNMANAGED)
-        set_condition(c, true, "UpToDate",
-                      "%s is the latest version; DataSource %s is not updated, because it has "
-                      "no label cdi.kubevirt.io/dataImportCron",
-                      o->image.name, datasource);
+        dc_plan_condition(
+            c, true, "UpToDate",
+            "%s is the latest version; DataSource %s is not updated, because it has "
+            "no label cdi.kubevirt.io/dataImportCron",
+            o->image.name, datasource);
     else
         report_up_to_date(o, c);
 }
@@ -318,8 +308,8 @@ static void describe_refused_removal(const struct dc_ic_observed *o, struct dc_i
     const size_t len = strlen(message);
 
     if (p->victim && o->removal_refusal)
-        (void)snprintf(message + len, DC_IC_TEXT_SIZE - len, "; %s cannot be deleted: %s",
-                       p->victim, o->removal_refusal);
+        (void)snprintf(message + len, sizeof p->up_to_date.message - len,
+                       "; %s cannot be deleted: %s", p->victim, o->removal_refusal);
 }
 
 void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)

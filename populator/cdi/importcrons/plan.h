@@ -23,6 +23,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "runtime/planned_condition.h"
 #include "runtime/schedule/schedule.h"
 
 enum dc_ic_step {
@@ -147,19 +148,13 @@ enum dc_ic_action {
 
 #define DC_IC_TEXT_SIZE 768
 
-struct dc_ic_condition {
-    bool is;
-    const char *reason; /* A static string. */
-    char message[DC_IC_TEXT_SIZE];
-};
-
 struct dc_ic_plan {
     enum dc_ic_action action;
     const char *victim; /* The image to delete, for the REMOVE actions. */
     int64_t wake_s; /* When to reconcile again, or DC_SCHEDULE_NEVER to wait for an event. */
     int64_t last_poll_s; /* For status.lastExecutionTimestamp. */
     int64_t next_poll_s; /* The next scheduled poll, or DC_SCHEDULE_NEVER. */
-    struct dc_ic_condition progressing, up_to_date;
+    struct dc_planned_condition progressing, up_to_date;
     const char *warning; /* The reason of a warning event with the message `event`, or NULL. */
     const char *event;
 };

@@ -42,7 +42,7 @@ static char *format_key(struct dc_view *view, const struct dc_observation *s,
 
     if (s->observed.temporary_pvc.route.supply == DC_SUPPLY_STATIC)
         (void)snprintf(ret, KEY_SIZE, "%s/%s", dc_uid(s->volume),
-                       dc_text(dc_json_annotation(s->volume, DC_ANNOTATION_LAST_ATTEMPT)));
+                       dc_json_annotation_or_empty(s->volume, DC_ANNOTATION_LAST_ATTEMPT));
     else
         (void)snprintf(ret, KEY_SIZE, "%s", dc_uid(spare ? spare : s->temporary_pvc));
     return ret;

@@ -22,7 +22,7 @@ struct reuse_state {
 
 static unsigned long count_reuses(const json_t *volume)
 {
-    return strtoul(dc_text(dc_json_annotation(volume, DC_ANNOTATION_REUSES)), NULL, 10);
+    return strtoul(dc_json_annotation_or_empty(volume, DC_ANNOTATION_REUSES), NULL, 10);
 }
 
 char *dc_format_reuse_key(const json_t *volume, char ret[DC_REUSE_KEY_SIZE])

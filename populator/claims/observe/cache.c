@@ -10,7 +10,6 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "base/time/clock.h"
 #include "observe/clone_grants.h"
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
@@ -24,11 +23,6 @@
  * reports a new version every time would cause endless requests.
  */
 #define REQUESTS_MAX 3u
-
-static const char *get_annotation(const json_t *object, const char *key)
-{
-    return dc_text(dc_json_annotation(object, key));
-}
 
 void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 {
@@ -184,13 +178,6 @@ static const json_t *find_cached(struct dc_view *view, const struct dc_observati
     return smaller;
 }
 
-static int64_t get_time(const json_t *object, const char *path)
-{
-    int64_t ms;
-
-    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms) ? ms : 0;
-}
-
 static void wait_until_timeout(const struct dc_view *view, int64_t since_ms,
                                const char *problem, struct dc_obs_cache *c)
 {
@@ -212,19 +199,19 @@ static void observe_cached_volume_state(struct dc_view *view, const json_t *cach
     if (!cached)
         c->state = DC_CACHED_NONE;
     else if (dc_json_is_deleting(cached))
-        wait_until_timeout(view, get_time(cached, "metadata.deletionTimestamp"),
+        wait_until_timeout(view, dc_time_ms(cached, "metadata.deletionTimestamp"),
                            "its volume is being deleted", c);
     else if (dc_cache_is_outdated(cached))
         /* The cache controller is about to delete this PVC. */
         wait_until_timeout(view, dc_cache_read_timestamp(cached, DC_ANNOTATION_CACHE_USED),
                            "the source has changed", c);
     else if (dc_json_annotation(cached, DC_ANNOTATION_CACHE_REASON))
-        c->problem = get_annotation(cached, DC_ANNOTATION_CACHE_MESSAGE);
+        c->problem = dc_json_annotation_or_empty(cached, DC_ANNOTATION_CACHE_MESSAGE);
     else if (content == DC_CONTENT_GONE)
         c->problem = "its volume is lost or damaged, or may have been written to";
     else if (!dc_json_annotation(cached, DC_ANNOTATION_CACHE_ADMITTED))
         wait_until_timeout(
-            view, get_time(cached, "metadata.creationTimestamp"),
+            view, dc_time_ms(cached, "metadata.creationTimestamp"),
             "no space was reserved for it; the controller \"cache\" may be disabled", c);
     else
         c->state = content == DC_CONTENT_FILLED ? DC_CACHED_READY : DC_CACHED_PENDING;
@@ -261,7 +248,7 @@ static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observ
         dc_cache_is_shared(s->source, s->observer->shared_caches) ||
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
-    wait_until_timeout(view, get_time(s->claim, "metadata.creationTimestamp"),
+    wait_until_timeout(view, dc_time_ms(s->claim, "metadata.creationTimestamp"),
                        "it may belong to an earlier namespace with this name, or the "
                        "controller is not allowed to list namespaces",
                        c);
@@ -547,7 +534,7 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
         s->observed.class.wait_for_consumer |=
             dc_json_label(s->claim, DC_LABEL_COPY_OF) != NULL;
         c->admitted = dc_json_annotation(s->claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL;
-        c->given_up = get_annotation(s->claim, DC_ANNOTATION_CACHE_MESSAGE);
+        c->given_up = dc_json_annotation_or_empty(s->claim, DC_ANNOTATION_CACHE_MESSAGE);
     }
     if (cached && !takes_spare)
         observe_cache_in_use(view, s, cached);

@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "base/text/json.h"
+#include "base/text/uid_name.h"
 #include "observe/clone_exactness.h"
 #include "observe/clone_fallback.h"
 #include "observe/clone_grants.h"
@@ -59,7 +60,7 @@ struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
 struct dc_read_lock_request dc_describe_source_lock(const struct dc_observation *s)
 {
     const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
-    const char *from = dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM));
+    const char *from = dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_FROM);
 
     return (struct dc_read_lock_request){
         .volume = p->route.writer == DC_WRITER_AGENT ? s->copied : NULL,
@@ -295,16 +296,8 @@ static const char *describe_attached_node(struct dc_observation *s, const char *
  */
 static bool is_cdi_clone(const char *clone)
 {
-    static const char *const prefixes[] = {DC_DATAVOLUME_SOURCE_PREFIX, DC_CLAIM_SOURCE_PREFIX};
-    const size_t uid_length = 36;
-
-    for (size_t i = 0; i < DC_LEN(prefixes); i++) {
-        size_t length = strlen(prefixes[i]);
-
-        if (strncmp(clone, prefixes[i], length) == 0 && strlen(clone + length) == uid_length)
-            return strspn(clone + length, "0123456789abcdef-") == uid_length;
-    }
-    return false;
+    return dc_is_prefix_and_uid(clone, DC_DATAVOLUME_SOURCE_PREFIX) ||
+           dc_is_prefix_and_uid(clone, DC_CLAIM_SOURCE_PREFIX);
 }
 
 /*

@@ -29,7 +29,7 @@ static bool may_exceed_request(const struct dc_observation *s)
 static uint64_t read_number(const json_t *object, const char *annotation, const char *name)
 {
     dc_autojson json_t *numbers =
-        json_loads(dc_text(dc_json_annotation(object, annotation)), 0, NULL);
+        json_loads(dc_json_annotation_or_empty(object, annotation), 0, NULL);
 
     return (uint64_t)DC_MAX(dc_json_int(numbers, name), 0);
 }
@@ -41,7 +41,7 @@ void dc_observe_growth(struct dc_view *view, struct dc_observation *s)
 
     if (!s->claim || !may_exceed_request(s))
         return;
-    (void)dc_parse_u64(dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_ENLARGED)),
+    (void)dc_parse_u64(dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_ENLARGED),
                        &count);
     *g = (struct dc_obs_growth){
         .is_allowed = true,

@@ -180,7 +180,7 @@ static inline const char *dc_observation_content_sum(const struct dc_observation
                            : dc_observation_is_exact_copy(s) ? s->source
                                                              : NULL;
 
-    return dc_text(dc_json_annotation(object, DC_ANNOTATION_CONTENT_SUM));
+    return dc_json_annotation_or_empty(object, DC_ANNOTATION_CONTENT_SUM);
 }
 /* Whether the source is an Upload, according to the temporary PVC or else the user's PVC. */
 bool dc_source_is_upload(const struct dc_observation *s);

@@ -44,13 +44,6 @@
 #include "shared/volumes/permitted_routes.h"
 #include "shared/worker_pod/worker_pod.h"
 
-static const char *get_annotation(const json_t *object, const char *key)
-{
-    const char *value = dc_json_annotation(object, key);
-
-    return value ? value : "";
-}
-
 static bool has_uid(const json_t *object, const char *uid)
 {
     return object && dc_json_text_is(object, "metadata.uid", uid);
@@ -60,8 +53,9 @@ static int64_t get_numeric_annotation(const json_t *object, const char *key, int
 {
     uint64_t n;
 
-    return dc_parse_u64(get_annotation(object, key), &n) && n <= INT32_MAX ? (int64_t)n
-                                                                           : otherwise;
+    return dc_parse_u64(dc_json_annotation_or_empty(object, key), &n) && n <= INT32_MAX
+               ? (int64_t)n
+               : otherwise;
 }
 
 static bool is_annotation_enabled(const json_t *object, const char *key)
@@ -101,9 +95,9 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .class_name = dc_claim_class_name(view, u),
         .read_only = dc_is_read_only(u),
         .attributes = dc_json_text_or_empty(u, "spec.volumeAttributesClassName"),
-        .selected_node = get_annotation(u, DC_ANNOTATION_SELECTED_NODE),
-        .retry = get_annotation(u, DC_ANNOTATION_RETRY),
-        .accepted_volume = get_annotation(u, DC_ANNOTATION_ACCEPT_VOLUME),
+        .selected_node = dc_json_annotation_or_empty(u, DC_ANNOTATION_SELECTED_NODE),
+        .retry = dc_json_annotation_or_empty(u, DC_ANNOTATION_RETRY),
+        .accepted_volume = dc_json_annotation_or_empty(u, DC_ANNOTATION_ACCEPT_VOLUME),
         .request_bytes = dc_json_quantity(u, "spec.resources.requests.storage"),
     };
 }
@@ -264,17 +258,18 @@ static void observe_temporary_pvc(struct dc_view *view, struct dc_observation *s
         .deferred = dc_new_volume_is_deferred(p),
         .uid = dc_json_text_or_empty(p, "metadata.uid"),
         .volume_name = dc_json_text_or_empty(p, "spec.volumeName"),
-        .selected_node = get_annotation(p, DC_ANNOTATION_SELECTED_NODE),
-        .node = get_annotation(p, DC_ANNOTATION_NODE),
+        .selected_node = dc_json_annotation_or_empty(p, DC_ANNOTATION_SELECTED_NODE),
+        .node = dc_json_annotation_or_empty(p, DC_ANNOTATION_NODE),
         .generation = get_numeric_annotation(p, DC_ANNOTATION_GENERATION, 0),
-        .upload_in_progress = strcmp(get_annotation(p, DC_ANNOTATION_SENDS), "") != 0 &&
-                              strcmp(get_annotation(p, DC_ANNOTATION_SENDS),
-                                     get_annotation(p, DC_ANNOTATION_GENERATION)) == 0,
+        .upload_in_progress =
+            strcmp(dc_json_annotation_or_empty(p, DC_ANNOTATION_SENDS), "") != 0 &&
+            strcmp(dc_json_annotation_or_empty(p, DC_ANNOTATION_SENDS),
+                   dc_json_annotation_or_empty(p, DC_ANNOTATION_GENERATION)) == 0,
         .attempt = get_numeric_annotation(p, DC_ANNOTATION_ATTEMPT, 1),
         .source_uid = dc_json_text_or_empty(s->recorded_source, "uid"),
         .source_generation = dc_json_int(s->recorded_source, "generation"),
-        .retry = get_annotation(p, DC_ANNOTATION_RETRY),
-        .populated = get_annotation(p, DC_ANNOTATION_POPULATED),
+        .retry = dc_json_annotation_or_empty(p, DC_ANNOTATION_RETRY),
+        .populated = dc_json_annotation_or_empty(p, DC_ANNOTATION_POPULATED),
         .strategy = dc_parse_strategy(dc_json_text_or_empty(s->recorded_source, "clone.way")),
         .why = dc_json_text_or_empty(s->recorded_source, "clone.why"),
         .copied = dc_json_text_or_empty(s->recorded_source, "clone.volume"),
@@ -296,7 +291,8 @@ static void observe_temporary_pvc(struct dc_view *view, struct dc_observation *s
  */
 static bool is_filled_for(const json_t *volume, const json_t *claim)
 {
-    const char *source = strchr(get_annotation(volume, DC_ANNOTATION_POPULATED_FROM), '/');
+    const char *source =
+        strchr(dc_json_annotation_or_empty(volume, DC_ANNOTATION_POPULATED_FROM), '/');
 
     return dc_volume_is_filled(volume) &&
            (!claim ||
@@ -492,7 +488,7 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
  */
 static bool read_names_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
 {
-    const char *claim = get_annotation(temporary_pvc, DC_ANNOTATION_CLAIM);
+    const char *claim = dc_json_annotation_or_empty(temporary_pvc, DC_ANNOTATION_CLAIM);
     const char *slash = strchr(claim, '/');
 
     if (e->ns || !slash)
@@ -517,8 +513,8 @@ static int store_names(struct dc_entry *e, struct dc_view *view, struct dc_obser
     if (ok)
         s->source = dc_find_source(view, s->source_ns, s->claim);
     if (s->source)
-        dc_entry_reset_if_source_changed(e, s->source,
-                                         get_annotation(s->claim, DC_ANNOTATION_RETRY));
+        dc_entry_reset_if_source_changed(
+            e, s->source, dc_json_annotation_or_empty(s->claim, DC_ANNOTATION_RETRY));
     if (!ok)
         return dc_fail(err, DC_NO_MEMORY, 0, "PVC %s", e->uid);
     return 0;
@@ -652,10 +648,10 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
 {
     const char *of_volume = dc_json_str(s->volume, "spec.csi.driver");
     const char *driver = of_volume ? of_volume : s->observed.class.provisioner;
-    const char *recorded = dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_BUNDLE));
+    const char *recorded = dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_BUNDLE);
     const bool has_begun = (s->observed.temporary_pvc.node[0] &&
                             !dc_writer_is_pod(s->observed.temporary_pvc.route.writer)) ||
-                           dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM))[0];
+                           dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_FROM)[0];
 
     s->is_retired = has_begun && dc_bundle_is_retired(view, recorded, driver);
     if (has_begun && !s->is_retired) {

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/text/uid_name.h"
 #include "observe/route_record.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
@@ -38,23 +39,13 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
            dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(request->ns));
 }
 
-/*
- * deploy/rbac/admission-classes.yaml lets us delete a proxy PVC only if its name has this form.
- */
-static bool is_prefix_and_uid(const char *name, const char *prefix)
-{
-    const size_t length = strlen(prefix), uid_length = 36;
-
-    return strncmp(name, prefix, length) == 0 && strlen(name + length) == uid_length &&
-           strspn(name + length, "0123456789abcdef-") == uid_length;
-}
-
 bool dc_is_proxy_claim(const json_t *claim)
 {
     const char *name = dc_name(claim);
 
-    if (!is_prefix_and_uid(name, DC_TEMPORARY_PVC_NAME_PREFIX) &&
-        !is_prefix_and_uid(name, DC_COPY_SOURCE_NAME_PREFIX))
+    /* deploy/rbac/admission-classes.yaml lets us delete only PVCs with such a name. */
+    if (!dc_is_prefix_and_uid(name, DC_TEMPORARY_PVC_NAME_PREFIX) &&
+        !dc_is_prefix_and_uid(name, DC_COPY_SOURCE_NAME_PREFIX))
         return false;
     /* Our finalizer has to be removed even if somebody has removed the label. */
     return !dc_is_our_claim(claim) && (dc_json_label(claim, LABEL_OWNER) ||
@@ -170,8 +161,8 @@ void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
     s->observed.proxy = t;
     /* A provisioner rejects a node by removing the annotation. */
     if (t.state == DC_PROXY_PENDING && get_requester(s) == s->temporary_pvc)
-        s->observed.temporary_pvc.selected_node = dc_text(dc_json_annotation(
-            dc_view_get(view, DC_KUBE_PVC, t.ns, t.name), DC_ANNOTATION_SELECTED_NODE));
+        s->observed.temporary_pvc.selected_node = dc_json_annotation_or_empty(
+            dc_view_get(view, DC_KUBE_PVC, t.ns, t.name), DC_ANNOTATION_SELECTED_NODE);
 }
 
 void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,

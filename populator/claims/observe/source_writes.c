@@ -15,24 +15,14 @@
 #include "observe/writer.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/device_clone.h"
+#include "shared/volumes/operation_copy.h"
 #include "shared/volumes/unwritten_periods.h"
-
-/* Users can forge an owner reference, so the owner's status has to list the PVC. */
-static bool is_copy_of_operation(struct dc_view *view, const json_t *claim,
-                                 enum dc_kube_kind kind)
-{
-    const json_t *owner = dc_find_owner(claim, dc_kube_resource(kind)->kind);
-    const json_t *operation =
-        dc_view_get(view, kind, dc_namespace(claim), dc_json_str(owner, "name"));
-
-    return dc_json_find(dc_json_at(operation, "status.volumes"), "copyName", dc_name(claim));
-}
 
 /* A move or a snapshot with consistency Stop keeps pods away until its copy is complete. */
 static bool is_fenced(struct dc_view *view, const struct dc_observation *s)
 {
-    return is_copy_of_operation(view, s->claim, DC_KUBE_WORKLOADRESTORE) ||
-           is_copy_of_operation(view, s->claim, DC_KUBE_WORKLOADSNAPSHOT);
+    return dc_find_operation_copy(view, s->claim, DC_KUBE_WORKLOADRESTORE).volume ||
+           dc_find_operation_copy(view, s->claim, DC_KUBE_WORKLOADSNAPSHOT).volume;
 }
 
 /* Only files are compared with the source at the end. A disk is merely read back. */

@@ -11,7 +11,6 @@
 #include "base/text/text_list.h"
 #include "observe/workers_and_agents.h"
 #include "plan/fencing.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "runtime/storage/traits.h"
 #include "shared/volumes/node_selection.h"
@@ -81,7 +80,7 @@ static bool earlier_attempts_wrote_nothing(const struct dc_observation *s)
     const char *empty_before = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_EMPTY_BEFORE);
 
     return strcmp(empty_before ? empty_before : "1",
-                  dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_GENERATION))) == 0;
+                  dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_GENERATION)) == 0;
 }
 
 static void observe_failures(struct dc_view *view, struct dc_observation *s)
@@ -100,8 +99,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
 
 static int64_t get_start_time_s(const struct dc_observation *s)
 {
-    const json_t *scheduled =
-        dc_json_find(dc_json_at(s->worker, "status.conditions"), "type", "PodScheduled");
+    const json_t *scheduled = dc_json_condition(s->worker, "PodScheduled");
 
     return DC_MAX(
         dc_time_s(scheduled, "lastTransitionTime"),

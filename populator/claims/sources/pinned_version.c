@@ -31,7 +31,7 @@ static bool has_pinned_version(const struct dc_probe_findings *probe, const json
     dc_hash_version(dc_text(probe->validator), hash);
     return probe->state == DC_PROBE_OK &&
            strcmp(dc_oci_digest_valid(reported) ? reported : hash,
-                  dc_text(dc_json_annotation(import, DC_ANNOTATION_PINNED_VERSION))) == 0;
+                  dc_json_annotation_or_empty(import, DC_ANNOTATION_PINNED_VERSION)) == 0;
 }
 
 void dc_probe_enforce_pin(struct dc_probe_findings *probe, const json_t *import)
@@ -48,7 +48,7 @@ void dc_probe_enforce_pin(struct dc_probe_findings *probe, const json_t *import)
     (void)snprintf(probe->reason, sizeof probe->reason, DC_VERSION_UNAVAILABLE);
     (void)snprintf(message, sizeof message,
                    "the source has changed and does not offer version %.160s",
-                   dc_text(dc_json_annotation(import, DC_ANNOTATION_PINNED_VERSION)));
+                   dc_json_annotation_or_empty(import, DC_ANNOTATION_PINNED_VERSION));
     (void)dc_text_set(&probe->message, message);
 }
 

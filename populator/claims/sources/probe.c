@@ -266,7 +266,7 @@ void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_an
 
 static const json_t *get_condition(const json_t *import)
 {
-    return dc_json_find(dc_json_at(import, "status.conditions"), "type", CONDITION);
+    return dc_json_condition(import, CONDITION);
 }
 
 static bool has_final_probe_result(const json_t *import)

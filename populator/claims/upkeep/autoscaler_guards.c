@@ -10,7 +10,6 @@
 #include "base/num.h"
 #include "decant/log.h"
 #include "runtime/guard_names.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "shared/worker_pod/worker_pod.h"
 

@@ -49,7 +49,7 @@ static enum cli_progress judge_backups(const json_t *export, struct dc_buf *text
 
 enum cli_progress backups_get_drill_progress(const json_t *export, struct dc_buf *text)
 {
-    const json_t *proven = cli_get_condition(export, "Proven");
+    const json_t *proven = dc_json_condition(export, "Proven");
     const char *request = dc_json_str(export, "spec.drill.request");
     const char *failure = dc_json_str(export, "status.drill.failure.message");
 

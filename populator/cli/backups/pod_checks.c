@@ -228,7 +228,7 @@ static void check_containers(struct backups_pod_checks *c, const json_t *pod, co
 
 static void check_pod(struct backups_pod_checks *c, const json_t *pod)
 {
-    const char *why = dc_json_str(cli_get_condition(pod, "PodScheduled"), "message");
+    const char *why = dc_json_str(dc_json_condition(pod, "PodScheduled"), "message");
 
     if (!dc_json_str(pod, "spec.nodeName"))
         add_problem(c, json_sprintf("pod %s is not scheduled: %s", dc_name(pod),

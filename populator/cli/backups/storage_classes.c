@@ -46,6 +46,17 @@ static const char *find_requested_class(const struct dc_opt_list *given, const c
     return pair ? pair : alone;
 }
 
+/* Returns the StorageClass that replaces `old`, or NULL for the cluster's default. */
+static const char *choose_class(const struct mapping *m, const char *old)
+{
+    const char *requested = find_requested_class(m->given, old);
+
+    if (requested)
+        return requested;
+    return old[0] && (!m->classes || dc_json_find(m->classes, "metadata.name", old)) ? old
+                                                                                     : NULL;
+}
+
 /*
  * Set storageClassName in `spec`. `old` is the original StorageClass, or "" if the backup did
  * not record it. Returns false if out of memory.
@@ -53,12 +64,10 @@ static const char *find_requested_class(const struct dc_opt_list *given, const c
 static bool set_class(struct mapping *m, json_t *spec, const char *old)
 {
     const bool is_new = old[0] && !dc_json_strings_contain(m->seen, old);
-    const char *class = find_requested_class(m->given, old);
+    const char *class = choose_class(m, old);
 
     if (is_new && json_array_append_new(m->seen, json_string(old)) != 0)
         return false;
-    if (!class && old[0] && (!m->classes || dc_json_find(m->classes, "metadata.name", old)))
-        class = old;
     if (class)
         return dc_json_put(spec, CLASS, json_string(class));
     if (is_new)
@@ -110,12 +119,11 @@ static bool map_optional_class(struct mapping *m, json_t *settings)
 static bool has_unchanged_template(const struct mapping *m, const json_t *claim,
                                    const char *old)
 {
-    const char *requested = find_requested_class(m->given, old);
+    const char *class = choose_class(m, old);
 
     return dc_wr_find_claim_template(dc_json_find(m->documents, "kind", "StatefulSet"),
                                      dc_name(claim)) &&
-           (requested ? strcmp(requested, old) == 0
-                      : !m->classes || dc_json_find(m->classes, "metadata.name", old));
+           class && strcmp(class, old) == 0;
 }
 
 /*

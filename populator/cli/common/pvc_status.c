@@ -14,12 +14,10 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "kube/patch.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/wrong_api_group.h"
 #include "shared/source_spec/content_record.h"
@@ -29,7 +27,7 @@
 
 static const json_t *get_populated_condition(const json_t *population)
 {
-    return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+    return dc_json_condition(population, "Populated");
 }
 
 uint64_t cli_parse_rate(const char *s)
@@ -64,15 +62,6 @@ static uint64_t get_bytes(const json_t *status, const char *key)
     int64_t n = dc_json_int(status, key);
 
     return n > 0 ? (uint64_t)n : 0;
-}
-
-static int64_t age_s(const json_t *object, const char *path, int64_t now_ms)
-{
-    int64_t made_ms;
-
-    if (!dc_clock_parse(dc_json_text_or_empty(object, path), &made_ms))
-        return -1;
-    return now_ms > made_ms ? (now_ms - made_ms) / 1000 : 0;
 }
 
 /*
@@ -124,9 +113,10 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     *ret = (struct cli_claim){
         .ns = dc_json_text_or_empty(object, "metadata.namespace"),
         .name = dc_json_text_or_empty(object, "metadata.name"),
-        .waiting_s = age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
+        .waiting_s =
+            dc_time_age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
         .pvc = claim,
-        .failing_s = age_s(status, "failingSince", now_ms),
+        .failing_s = dc_time_age_s(status, "failingSince", now_ms),
         .progress_s = dc_time_s(status, "lastProgressTime"),
     };
     if (!status)

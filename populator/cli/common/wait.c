@@ -252,11 +252,6 @@ enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const stru
     return code;
 }
 
-const json_t *cli_get_condition(const json_t *object, const char *type)
-{
-    return dc_json_find(dc_json_at(object, "status.conditions"), "type", type);
-}
-
 void cli_describe_condition(const json_t *condition, struct dc_buf *state)
 {
     (void)dc_buf_adds(state, condition ? dc_json_text_or_empty(condition, "message")

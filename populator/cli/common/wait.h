@@ -82,7 +82,5 @@ void cli_notify(const struct cli_session *s, const char *fmt, ...)
  */
 enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err);
 
-/* The condition of this type in an object's status, or NULL. */
-const json_t *cli_get_condition(const json_t *object, const char *type);
 /* Append a condition's message, or a hint if the controller has not set the condition yet. */
 void cli_describe_condition(const json_t *condition, struct dc_buf *state);

@@ -384,7 +384,7 @@ static bool check_registration(const struct cli_observation *s, const char *driv
                                const json_t *pod, struct cli_findings *f)
 {
     const char *node = dc_json_text_or_empty(pod, "spec.nodeName");
-    const json_t *ready = dc_json_find(dc_json_at(pod, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(pod, "Ready");
     int64_t ready_ms;
 
     if (is_registered(s, driver, node))

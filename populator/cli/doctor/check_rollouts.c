@@ -11,7 +11,7 @@
 
 static bool is_overdue(const struct cli_observation *s, const json_t *pod)
 {
-    const json_t *ready = dc_json_find(dc_json_at(pod, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(pod, "Ready");
     const char *since = ready ? dc_json_text_or_empty(ready, "lastTransitionTime")
                               : dc_json_text_or_empty(pod, "metadata.creationTimestamp");
     int64_t since_ms;

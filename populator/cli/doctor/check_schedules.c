@@ -10,7 +10,7 @@
 static void check_kind(struct cli_session *session, enum dc_kube_kind kind,
                        struct cli_findings *f)
 {
-    static const char *const types[] = {DC_ROUTE_KEPT, DC_DESTINATION_KEPT};
+    static const char *const types[] = {DC_EXCEPTION_CONDITIONS};
     const struct dc_kube_request list = {.ref.kind = kind};
     dc_autojson json_t *objects = NULL;
     const json_t *object;
@@ -20,7 +20,7 @@ static void check_kind(struct cli_session *session, enum dc_kube_kind kind,
     (void)cli_list(session, &list, &objects, &(struct dc_err){0});
     json_array_foreach (objects, i, object)
         for (size_t k = 0; k < DC_LEN(types); k++) {
-            const json_t *condition = cli_get_condition(object, types[k]);
+            const json_t *condition = dc_json_condition(object, types[k]);
 
             if (condition)
                 cli_add_finding(

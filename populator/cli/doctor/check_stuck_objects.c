@@ -7,7 +7,6 @@
 
 #include "base/num.h"
 #include "base/text/text.h"
-#include "base/time/clock.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
@@ -21,13 +20,6 @@
 /* Gateway failures shorter than this are tolerated, since an agent may be restarting. */
 #define GATEWAY_FAILING_S 60u
 
-static int64_t get_time_ms(const json_t *object, const char *path)
-{
-    int64_t ms;
-
-    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms) ? ms : 0;
-}
-
 static const json_t *find_last_event(const json_t *events, const json_t *pod,
                                      const char *reason)
 {
@@ -38,7 +30,7 @@ static const json_t *find_last_event(const json_t *events, const json_t *pod,
         if (dc_json_text_is(event, "involvedObject.uid", dc_uid(pod)) &&
             dc_json_text_is(event, "metadata.namespace", dc_namespace(pod)) &&
             dc_json_text_is(event, "reason", reason) &&
-            get_time_ms(event, "lastTimestamp") > get_time_ms(last, "lastTimestamp"))
+            dc_time_ms(event, "lastTimestamp") > dc_time_ms(last, "lastTimestamp"))
             last = event;
     return last;
 }
@@ -50,17 +42,17 @@ static const json_t *find_last_event(const json_t *events, const json_t *pod,
 static void check_agents(const struct cli_observation *s, const json_t *pods,
                          struct cli_findings *f)
 {
-    const int64_t led_ms = get_time_ms(s->object[CLI_LEASE].body, "spec.acquireTime");
+    const int64_t led_ms = dc_time_ms(s->object[CLI_LEASE].body, "spec.acquireTime");
     const json_t *events = s->pod_events.body, *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod) {
         const json_t *failure = find_last_event(events, pod, "AgentUnreachable");
-        const int64_t failed_ms = get_time_ms(failure, "lastTimestamp");
+        const int64_t failed_ms = dc_time_ms(failure, "lastTimestamp");
 
         if (failed_ms > DC_MAX(led_ms, s->now_ms - EVENT_FRESH_MS) &&
             failed_ms >
-                get_time_ms(find_last_event(events, pod, "AgentReachable"), "lastTimestamp"))
+                dc_time_ms(find_last_event(events, pod, "AgentReachable"), "lastTimestamp"))
             cli_add_finding(f, CLI_WRONG, "agents",
                             "check the network and the network policies between the controller "
                             "and that node",
@@ -100,7 +92,7 @@ static bool waits_after_error(const json_t *object, const struct dc_activity *a)
     if (dc_find_owner(object, "PersistentVolumeClaim") || dc_find_owner(object, "DataVolume"))
         return false;
     return a->state == DC_STATE_WAITING &&
-           (cli_get_condition(object, "Stalled") || dc_ends_with(a->reason, "NotFound"));
+           (dc_json_condition(object, "Stalled") || dc_ends_with(a->reason, "NotFound"));
 }
 
 static void check_objects(const struct cli_observation *s, const char *kind,
@@ -115,7 +107,7 @@ static void check_objects(const struct cli_observation *s, const char *kind,
         return;
     json_array_foreach (q->body, i, object) {
         const struct dc_activity a = dc_activity_of(object);
-        const json_t *history = cli_get_condition(object, "Unambiguous");
+        const json_t *history = dc_json_condition(object, "Unambiguous");
 
         if (dc_state_at(&a, s->now_ms, timeout_ms) == DC_STATE_STUCK &&
             ++stuck <= SHOWN_PER_KIND)
@@ -127,7 +119,7 @@ static void check_objects(const struct cli_observation *s, const char *kind,
             cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s", kind,
                             dc_namespace(object), dc_name(object),
                             dc_json_text_or_empty(history, "message"));
-        if (dc_json_text_is(cli_get_condition(object, "Scheduled"), "reason", "Suspended") &&
+        if (dc_json_text_is(dc_json_condition(object, "Scheduled"), "reason", "Suspended") &&
             ++waiting <= SHOWN_PER_KIND)
             cli_add_finding(f, CLI_NOTE, "objects", NULL,
                             "schedule %s/%s is suspended. To resume it, run: kubectl decant "

@@ -139,7 +139,7 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
     if (cli_get(&p->session, DC_KUBE_IMPORT, p->session.settings->claim, &import, err) !=
         DC_KUBE_DONE)
         return CLI_FAILED;
-    const json_t *probed = cli_get_condition(import, "Probed");
+    const json_t *probed = dc_json_condition(import, "Probed");
     if (dc_json_text_is(probed, "status", "True")) {
         const uint64_t required =
             (uint64_t)(p->pvc.block ? 0

@@ -9,7 +9,6 @@
 #include "cli/common/pvc_status.h"
 #include "kube/object.h"
 #include "kube/patch.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/source_spec/content_record.h"
 
 #define REMEDY "Decant never overwrites a PVC, so choose another name for --to"
@@ -66,7 +65,7 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
     json_decref(p->import);
     p->import = import;
     cli_describe_step(state, "checking whether the source has changed");
-    return cli_get_condition(import, "Probed") || dc_clock_ns() > p->until_ns ? CLI_DONE
+    return dc_json_condition(import, "Probed") || dc_clock_ns() > p->until_ns ? CLI_DONE
                                                                               : CLI_WAITS;
 }
 

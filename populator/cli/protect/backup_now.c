@@ -31,8 +31,7 @@
 
 static const char *get_condition_message(const json_t *object, const char *type)
 {
-    return dc_json_text_or_empty(
-        dc_json_find(dc_json_at(object, "status.conditions"), "type", type), "message");
+    return dc_json_text_or_empty(dc_json_condition(object, type), "message");
 }
 
 static enum cli_progress get_snapshot_progress(const json_t *schedule, const char *name,
@@ -80,7 +79,7 @@ static bool is_active_export(const json_t *export, const json_t *schedule)
  */
 static bool has_unusable_destination(const json_t *export, const char *snapshot)
 {
-    const json_t *ready = cli_get_condition(export, "Ready");
+    const json_t *ready = dc_json_condition(export, "Ready");
     const char *storing = dc_json_str(export, "status.storing.name");
     /* If the prefix of an earlier snapshot is taken, the export skips only that snapshot. */
     const bool is_about_another = storing && strcmp(storing, snapshot) != 0;
@@ -104,7 +103,7 @@ static bool has_lasting_write_error(const json_t *export, const char *snapshot)
 {
     return has_current_write_error(export, snapshot) &&
            dc_json_has_condition(export, "Stalled") &&
-           !dc_json_text_is(cli_get_condition(export, "Ready"), "reason",
+           !dc_json_text_is(dc_json_condition(export, "Ready"), "reason",
                             "DestinationUnreachable");
 }
 
@@ -152,7 +151,7 @@ static const json_t *find_blocked_upload(const json_t *exports, const json_t *ex
     size_t i;
 
     json_array_foreach (exports, i, upload) {
-        const json_t *ready = cli_get_condition(upload, "Ready");
+        const json_t *ready = dc_json_condition(upload, "Ready");
 
         if (dc_json_text_is(upload, "spec.source.name", snapshot) &&
             dc_is_owned_by(upload, export) &&
@@ -386,7 +385,7 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
                                   struct dc_buf *state)
 {
     const json_t *upload = dc_json_find(exports, "spec.source.name", r->snapshot), *export;
-    const json_t *health = cli_get_condition(schedule, "Scheduled");
+    const json_t *health = dc_json_condition(schedule, "Scheduled");
     const bool is_taken = dc_json_bool(snapshot, "status.readyToUse");
     const char *step = get_condition_message(snapshot, "Ready");
     size_t i;
@@ -396,8 +395,8 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
         return;
     json_array_foreach (exports, i, export)
         if (is_taken && is_active_export(export, schedule) &&
-            !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "OnSchedule") &&
-            !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "SourceNotReady"))
+            !dc_json_text_is(dc_json_condition(export, "Ready"), "reason", "OnSchedule") &&
+            !dc_json_text_is(dc_json_condition(export, "Ready"), "reason", "SourceNotReady"))
             return;
     dc_buf_free(state);
     const uint64_t stored = (uint64_t)dc_json_int(upload, "status.push.storedBytes");
@@ -428,7 +427,7 @@ static enum cli_progress follow_workload(const json_t *snapshot, enum cli_progre
 static enum cli_progress check_obstacles(struct request *r, const json_t *schedule,
                                          const json_t *exports, struct dc_buf *text)
 {
-    const json_t *health = cli_get_condition(schedule, "Scheduled");
+    const json_t *health = dc_json_condition(schedule, "Scheduled");
     const json_t *failing =
         find_failing_export(exports, schedule, r->snapshot, has_current_write_error);
     const bool cannot_begin = dc_json_text_is(health, "reason", "Refused") ||

@@ -220,7 +220,7 @@ static enum cli_progress check_accepted(void *arg, struct dc_buf *state, struct 
 {
     struct change *c = arg;
     const enum cli_progress progress = check_observed(c, state, err);
-    const json_t *scheduled = cli_get_condition(c->changed, "Scheduled");
+    const json_t *scheduled = dc_json_condition(c->changed, "Scheduled");
 
     if (progress != CLI_DONE || !dc_json_text_is(scheduled, "reason", "InvalidSchedule"))
         return progress;

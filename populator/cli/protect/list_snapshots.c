@@ -66,8 +66,8 @@ static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
 {
     const json_t *status = json_object_get(object, "status"), *volume;
     const bool is_schedule = dc_json_str(object, "spec.schedule") != NULL;
-    const json_t *condition = dc_json_find(json_object_get(status, "conditions"), "type",
-                                           is_schedule ? "Scheduled" : "Ready");
+    const json_t *condition =
+        dc_json_status_condition(status, is_schedule ? "Scheduled" : "Ready");
     const json_t *volumes = json_object_get(status, "volumes");
     const char *phase = dc_json_text_or_empty(status, "phase");
     struct snapshot s = {
@@ -122,8 +122,7 @@ static bool is_backup_of(const json_t *export, const struct snapshot *s)
 /* Summarise the export's test restores (drills). Returns NULL if it has none. */
 static json_t *describe_drills(const json_t *export, int64_t now_ms)
 {
-    const json_t *proven =
-        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Proven");
+    const json_t *proven = dc_json_condition(export, "Proven");
 
     return proven ? json_pack("{so sb ss}", "age_seconds",
                               make_age(find_age(export, "status.lastRestoreTime", now_ms)),
@@ -135,8 +134,7 @@ static json_t *describe_drills(const json_t *export, int64_t now_ms)
 /* Return the problem that the export has found with the backups in its bucket, or NULL. */
 static const char *find_backup_problem(const json_t *export)
 {
-    const json_t *intact =
-        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Intact");
+    const json_t *intact = dc_json_condition(export, "Intact");
 
     return dc_json_text_is(intact, "status", "False") ? dc_json_str(intact, "message") : NULL;
 }
@@ -144,12 +142,12 @@ static const char *find_backup_problem(const json_t *export)
 /* Return the messages about the upgrade exceptions that a schedule needs, or NULL if none. */
 static json_t *list_exceptions(const json_t *schedule)
 {
-    static const char *const types[] = {DC_ROUTE_KEPT, DC_DESTINATION_KEPT};
+    static const char *const types[] = {DC_EXCEPTION_CONDITIONS};
     dc_autojson json_t *messages = json_array();
 
     for (size_t i = 0; i < DC_LEN(types); i++)
         (void)json_array_append(/* Fails for a condition that is absent. */
-                                messages, json_object_get(cli_get_condition(schedule, types[i]),
+                                messages, json_object_get(dc_json_condition(schedule, types[i]),
                                                           "message"));
     return json_array_size(messages) > 0 ? dc_steal(messages) : NULL;
 }
@@ -185,8 +183,7 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
     size_t i;
 
     json_array_foreach (exports, i, export) {
-        const json_t *ready =
-            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+        const json_t *ready = dc_json_condition(export, "Ready");
 
         if (is_backup_of(export, s) &&
             json_array_append_new(

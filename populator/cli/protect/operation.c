@@ -306,7 +306,7 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
                           : "");
         return CLI_FAILED;
     }
-    const json_t *condition = cli_get_condition(object, p->condition);
+    const json_t *condition = dc_json_condition(object, p->condition);
 
     announce_changes(p, object);
     if (has_ended(object) || dc_json_has_condition(object, p->condition))
@@ -353,7 +353,7 @@ static int await_operation(struct cli_operation *p, const json_t *object, bool *
                            struct dc_err *err)
 {
     if (p->settings->no_wait) {
-        if (print_object(p, object, cli_get_condition(object, p->condition), err) != 0)
+        if (print_object(p, object, dc_json_condition(object, p->condition), err) != 0)
             return -1;
         cli_notify(&p->session, CLI_UNFINISHED "kubectl decant status %s/%s -w %s",
                    get_status_kind(p), p->name, p->session.kubectl_options);

@@ -640,8 +640,8 @@ static bool is_about_earlier_run(const json_t *stalled)
 /* Returns the condition that needs the user's attention, or NULL. */
 static const json_t *find_blocking_condition(const struct schedule *c, const json_t *object)
 {
-    const json_t *stalled = cli_get_condition(object, "Stalled"),
-                 *busy = cli_get_condition(object, "Reconciling");
+    const json_t *stalled = dc_json_condition(object, "Stalled"),
+                 *busy = dc_json_condition(object, "Reconciling");
 
     if (dc_json_text_is(busy, "reason", "NoAgent") && dc_clock_ns() - c->began_ns > NO_AGENT_NS)
         return busy;
@@ -653,7 +653,7 @@ static const json_t *find_blocking_condition(const struct schedule *c, const jso
 
 static void warn_about_earlier_run(struct schedule *c, const json_t *object)
 {
-    const json_t *stalled = cli_get_condition(object, "Stalled");
+    const json_t *stalled = dc_json_condition(object, "Stalled");
 
     if (c->has_warned || !c->session->settings->cron || !is_about_earlier_run(stalled))
         return;
@@ -675,7 +675,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
         if (cli_get(c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
             return CLI_FAILED;
         const json_t *stalled = find_blocking_condition(c, object),
-                     *busy = cli_get_condition(object, "Reconciling");
+                     *busy = dc_json_condition(object, "Reconciling");
         if (stalled) {
             report_failure(c, i, object, stalled, err);
             return CLI_FAILED;
@@ -683,7 +683,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
         warn_about_earlier_run(c, object);
         if (!busy &&
             (dc_json_bool(object, "status.checkingSource") ||
-             dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))) {
+             dc_json_text_is(dc_json_condition(object, "Intact"), "reason", "NotRead"))) {
             cli_describe_step(state, i == 0 ? "checking the volumes" : "checking the bucket");
             return CLI_WAITS;
         }

@@ -25,15 +25,6 @@ struct image {
 
 static const char unseen[] = "no controller has reported on it yet";
 
-static int64_t seconds_since(const json_t *status, const char *key, int64_t now_ms)
-{
-    int64_t ms;
-
-    if (!dc_clock_parse(dc_json_text_or_empty(status, key), &ms))
-        return -1;
-    return now_ms > ms ? (now_ms - ms) / 1000 : 0;
-}
-
 /*
  * Describe a DataSource without a DataImportCron. Nothing polls for new versions, so Ready
  * counts as up to date.
@@ -41,8 +32,7 @@ static int64_t seconds_since(const json_t *status, const char *key, int64_t now_
 static struct image read_datasource(const json_t *datasource, int64_t now_ms)
 {
     const json_t *status = json_object_get(datasource, "status");
-    const json_t *condition =
-        dc_json_find(json_object_get(status, "conditions"), "type", "Ready");
+    const json_t *condition = dc_json_status_condition(status, "Ready");
     const char *claim = dc_json_text_or_empty(status, "source.pvc.name");
     const char *reason = dc_json_text_or_empty(condition, "reason");
 
@@ -51,7 +41,7 @@ static struct image read_datasource(const json_t *datasource, int64_t now_ms)
         .datasource = dc_json_text_or_empty(datasource, "metadata.name"),
         .cron = "",
         .name = claim[0] ? claim : dc_json_text_or_empty(status, "source.snapshot.name"),
-        .age_s = seconds_since(datasource, CLI_IMAGE_CREATED, now_ms),
+        .age_s = dc_time_age_s(datasource, CLI_IMAGE_CREATED, now_ms),
         .checked_s = -1,
         .up_to_date = dc_json_text_is(condition, "status", "True"),
         .reason = reason[0] ? reason : "NotSeen",
@@ -65,8 +55,7 @@ static struct image read_image(const json_t *cron, int64_t now_ms)
         return read_datasource(cron, now_ms);
 
     const json_t *status = json_object_get(cron, "status");
-    const json_t *condition =
-        dc_json_find(json_object_get(status, "conditions"), "type", "UpToDate");
+    const json_t *condition = dc_json_status_condition(status, "UpToDate");
     const char *reason = dc_json_text_or_empty(condition, "reason");
 
     return (struct image){
@@ -74,8 +63,8 @@ static struct image read_image(const json_t *cron, int64_t now_ms)
         .datasource = dc_json_text_or_empty(cron, "spec.managedDataSource"),
         .cron = dc_json_text_or_empty(cron, "metadata.name"),
         .name = dc_json_text_or_empty(status, "lastImportedPVC.name"),
-        .age_s = seconds_since(status, "lastImportTimestamp", now_ms),
-        .checked_s = seconds_since(status, "lastExecutionTimestamp", now_ms),
+        .age_s = dc_time_age_s(status, "lastImportTimestamp", now_ms),
+        .checked_s = dc_time_age_s(status, "lastExecutionTimestamp", now_ms),
         .up_to_date = dc_json_text_is(condition, "status", "True"),
         .reason = reason[0] ? reason : "NotSeen",
         .message = condition ? dc_json_text_or_empty(condition, "message") : unseen,

@@ -22,10 +22,7 @@ struct report {
 
 static json_t *format_time(int64_t time_s)
 {
-    char text[DC_RFC3339_SIZE];
-
-    dc_clock_rfc3339(time_s * 1000, false, text);
-    return time_s > 0 ? json_string(text) : json_null();
+    return time_s > 0 ? dc_time_to_json(time_s) : json_null();
 }
 
 static json_t *format_age(int64_t time_s, int64_t now_s, const char *suffix)

@@ -39,10 +39,10 @@ static const char *get_health(const json_t *object, const json_t **ret_condition
                                             {"Complete", "OK"}};
 
     *ret_condition = dc_readiness_find_unmet(object);
-    if (*ret_condition && !cli_get_condition(object, "Stalled"))
+    if (*ret_condition && !dc_json_condition(object, "Stalled"))
         return "InProgress";
     for (size_t i = 0; i < DC_LEN(states); i++) {
-        *ret_condition = cli_get_condition(object, states[i][0]);
+        *ret_condition = dc_json_condition(object, states[i][0]);
         if (*ret_condition)
             return states[i][1];
     }

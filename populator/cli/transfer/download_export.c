@@ -23,7 +23,6 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "cli/transfer/download_clone.h"
-#include "runtime/schedule/schedule.h"
 
 /* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
 static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb verb,
@@ -311,7 +310,7 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
                       e->name, e->name, e->session->kubectl_options);
         return CLI_FAILED;
     }
-    const json_t *ready = cli_get_condition(export, "Ready");
+    const json_t *ready = dc_json_condition(export, "Ready");
     if (dc_json_text_is(ready, "reason", "Unsupported") ||
         dc_json_text_is(ready, "reason", "ReaderBlocked") ||
         dc_json_text_is(ready, "reason", "ReaderDenied")) {

@@ -8,7 +8,6 @@
 #include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
-#include "runtime/schedule/schedule.h"
 
 /* How long the export outlives a renewal. This is also the default of spec.ttlDuration. */
 #define LIFETIME_S         7200

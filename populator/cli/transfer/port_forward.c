@@ -88,7 +88,7 @@ static void on_start_timeout(struct dc_loop_timer *t)
 
 /*
  * Runs in the forked child, so it is limited to async-signal-safe calls. kubectl receives
- * SIGTERM when the parent exits for any reason.
+ * SIGTERM when the parent exits for any reason, which dc_spawn() cannot arrange.
  */
 static void exec_kubectl(char *const args[], int out, pid_t parent)
 {

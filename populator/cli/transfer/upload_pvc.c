@@ -119,7 +119,7 @@ static bool have_patterns_failed(const struct cli_upload_claim *a, const json_t 
 {
     return !a->has_data && is_upload_owned(a) && dc_json_at(a->observed, "spec.files") &&
            dc_json_text_is(population, "status.phase", "Failed") &&
-           dc_json_text_is(cli_get_condition(population, "Populated"), "reason",
+           dc_json_text_is(dc_json_condition(population, "Populated"), "reason",
                            "SourceNotFound");
 }
 
@@ -229,7 +229,7 @@ int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
     if (!claim)
         return cli_await_orphan_deletion(a->session, DC_KUBE_UPLOAD, &a->observed, err);
     a->has_data = dc_json_str(claim, "spec.volumeName") ||
-                  dc_json_text_is(cli_get_condition(a->observed, "Ready"), "reason", "Filled");
+                  dc_json_text_is(dc_json_condition(a->observed, "Ready"), "reason", "Filled");
     warn_of_ignored_options(a, claim);
     return 0;
 }
@@ -377,7 +377,7 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
     json_decref(dc_steal(a->observed));
     if (get_object(a, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != DC_KUBE_DONE)
         return CLI_FAILED;
-    const json_t *ready = cli_get_condition(a->observed, "Ready");
+    const json_t *ready = dc_json_condition(a->observed, "Ready");
     const enum cli_progress bound = check_bound(a, state, err);
     a->filled = bound == CLI_DONE || dc_json_text_is(ready, "reason", "Filled");
     if (bound == CLI_FAILED || a->filled)

@@ -77,9 +77,8 @@ json_t *dc_wr_build_listing(const json_t *restore, const struct dc_wr_findings *
 
 static const json_t *find_failed_probe(const json_t *listing)
 {
-    return dc_json_has_condition(listing, "Probed")
-               ? NULL
-               : dc_json_find(dc_json_at(listing, "status.conditions"), "type", "Probed");
+    return dc_json_has_condition(listing, "Probed") ? NULL
+                                                    : dc_json_condition(listing, "Probed");
 }
 
 const char *dc_wr_get_listing_error(const json_t *listing)

@@ -23,8 +23,7 @@ uint64_t dc_wr_hash_version(uint64_t hash, const json_t *object)
  */
 static uint64_t hash_population(uint64_t hash, const json_t *population)
 {
-    const json_t *condition =
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+    const json_t *condition = dc_json_condition(population, "Populated");
     const char *phase = dc_json_text_or_empty(population, "status.phase");
     const char *message = dc_json_text_or_empty(condition, "message");
     const char *error = dc_json_text_or_empty(population, "status.lastError");

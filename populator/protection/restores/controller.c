@@ -26,7 +26,6 @@
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "runtime/progress_state.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
 #include "workloads/fence.h"
 #include "workloads/field_managers.h"
@@ -134,8 +133,8 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
 {
     const struct restore_context *c = v->context;
     const json_t *before = json_object_get(restore, "status");
-    const json_t *was = dc_json_find(json_object_get(before, "conditions"), "type", "Complete");
-    const json_t *is = dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
+    const json_t *was = dc_json_status_condition(before, "Complete");
+    const json_t *is = dc_json_status_condition(status, "Complete");
     const char *reason = dc_json_text_or_empty(is, "reason");
     const char *phase = dc_json_text_or_empty(status, "phase");
     const bool failed = dc_wr_parse_phase(phase) == DC_WR_FAILED;

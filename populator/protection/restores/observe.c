@@ -221,8 +221,7 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
 {
     const json_t *status = json_object_get(restore, "status");
     const json_t *volumes = json_object_get(status, "volumes");
-    const json_t *condition =
-        dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
+    const json_t *condition = dc_json_status_condition(status, "Complete");
     const json_t *rival = dc_lock_find_conflict(restore, status, related->restores);
     dc_autojson json_t *states = json_array();
     struct dc_wr_observed *o = &ret->observed;

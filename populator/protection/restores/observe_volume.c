@@ -108,7 +108,7 @@ static const json_t *find_population(const struct dc_wr_observation *s, const js
 
 static const json_t *find_populated_condition(const json_t *population)
 {
-    return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+    return dc_json_condition(population, "Populated");
 }
 
 static bool is_used_by_pod(const struct dc_wr_observation *s, const char *claim)

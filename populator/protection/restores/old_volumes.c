@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/uid_name.h"
 #include "chain/lineage.h"
 #include "runtime/cache_names.h"
 #include "runtime/storage/destroy.h"
@@ -13,8 +14,6 @@
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 #include "snapshots/lineage.h"
-
-enum { UID_LENGTH = 36 };
 
 bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes,
                                const json_t *csi_drivers)
@@ -156,14 +155,13 @@ void dc_wr_unlink_volume(struct dc_outcome *out, const json_t *volume, const cha
  */
 static bool select_abandoned(const struct dc_runtime_config *config, const json_t *volume)
 {
-    static const char prefix[] = "restore-";
-    const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
+    const char *rest =
+        dc_skip_prefix_and_uid(dc_json_text_or_empty(volume, "spec.claimRef.name"), "restore-");
     char claim[DC_CLAIM_TEXT_SIZE];
 
     (void)config;
     return dc_json_text_is(volume, "status.phase", "Released") &&
-           dc_volume_is_retained(volume) && strncmp(name, prefix, strlen(prefix)) == 0 &&
-           strspn(name + strlen(prefix), "0123456789abcdef-") > UID_LENGTH &&
+           dc_volume_is_retained(volume) && rest && rest[0] == '-' &&
            dc_annotation_equals(volume, DC_ANNOTATION_POPULATED_FROM,
                                 dc_format_claim_ref(volume, claim)) &&
            !dc_json_annotation(volume, DC_ANNOTATION_KEPT);

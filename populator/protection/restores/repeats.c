@@ -80,19 +80,12 @@ static bool is_source(const char *text, size_t len, const char *source)
 
 static const char *get_sources(const json_t *pv)
 {
-    const char *list = dc_json_annotation(pv, DC_WR_ANNOTATION_RESTORED_FROM);
-
-    return list ? list : "";
+    return dc_json_annotation_or_empty(pv, DC_WR_ANNOTATION_RESTORED_FROM);
 }
 
 static bool has_source(const json_t *pv, const char *source)
 {
-    const char *list = get_sources(pv);
-
-    for (size_t len; (len = find_next_source(&list)) > 0; list += len)
-        if (is_source(list, len, source))
-            return true;
-    return false;
+    return dc_comma_list_contains(get_sources(pv), source);
 }
 
 static bool begins_with_move(const char *list, const char *prefix)

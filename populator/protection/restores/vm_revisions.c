@@ -11,7 +11,6 @@
 #include "kube/resource.h"
 #include "restores/definition.h"
 #include "runtime/names.h"
-#include "runtime/schedule/schedule.h"
 #include "workloads/vm_spec.h"
 #include "workloads/workload.h"
 

@@ -5,7 +5,6 @@
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/copies/stop.h"
@@ -98,7 +97,7 @@ static void measure_readiness(struct dc_view *v, struct dc_family *family,
             1);
 }
 
-static const char *const exception_types[] = {DC_ROUTE_KEPT, DC_DESTINATION_KEPT};
+static const char *const exception_types[] = {DC_EXCEPTION_CONDITIONS};
 
 static void index_by_exception(const json_t *schedule, struct dc_keys *ret)
 {

@@ -185,8 +185,7 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
     const int64_t start_s = dc_time_s(snapshot, "status.startTime");
     /* The backup has taken the place of the local copies. */
     const bool is_stored = dc_json_text_is(snapshot, "status.copy.phase", "Stored");
-    const json_t *ready =
-        dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(snapshot, "Ready");
 
     return (struct dc_ws_member){
         .name = dc_name(snapshot),

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/time/duration.h"
 #include "kube/object.h"
 #include "snapshots/storage_indications.h"
 #include "workloads/vm_checks.h"
@@ -24,24 +25,9 @@
 
 int64_t dc_ws_parse_hook_timeout(const char *text)
 {
-    int64_t ms = 0;
+    uint64_t timeout_s;
 
-    while (*text) {
-        char *unit;
-        long n = strtol(text, &unit, 10);
-        bool small = strncmp(unit, "ms", 2) == 0;
-        int64_t unit_ms = small          ? 1
-                          : *unit == 's' ? 1000
-                          : *unit == 'm' ? 60000
-                          : *unit == 'h' ? 3600000
-                                         : 0;
-
-        if (unit == text || unit_ms == 0 || n < 0 || n > TIMEOUT_MAX_S * 1000L)
-            return 0;
-        ms += n * unit_ms;
-        text = unit + (small ? 2 : 1);
-    }
-    return (ms + 999) / 1000;
+    return dc_duration_parse(text, &timeout_s) ? (int64_t)timeout_s : 0;
 }
 
 static const char *get_hook_annotation(const json_t *pod, const char *when, const char *what)

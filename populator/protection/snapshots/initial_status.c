@@ -14,7 +14,6 @@
 #include "chain/manifests_header.h"
 #include "kube/object.h"
 #include "runtime/names.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"

@@ -96,7 +96,7 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
 bool dc_ws_share_hooks(const json_t *status, const json_t *other);
 
 /*
- * Parses a Go duration such as "1m30s" or "500ms" into seconds, rounding up. Returns 0 if it is
+ * Parses a duration such as "1m30s" or "500ms" into seconds, rounding up. Returns 0 if it is
  * invalid.
  */
 int64_t dc_ws_parse_hook_timeout(const char *text);

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/text/text.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/storage/claim_data.h"
 
 static json_t *format_lineage(const struct dc_lineage *l)

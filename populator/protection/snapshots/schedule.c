@@ -219,15 +219,6 @@ static json_t *make_request(const json_t *schedule, const char *taken)
 
 /* --- The status --- */
 
-/* Returns an RFC 3339 string, or NULL if the time is 0. */
-static json_t *format_time(int64_t time_s)
-{
-    char text[DC_RFC3339_SIZE];
-
-    dc_clock_rfc3339(time_s * 1000, false, text);
-    return time_s > 0 ? json_string(text) : NULL;
-}
-
 static bool is_manual(const json_t *schedule)
 {
     return dc_json_text_is(schedule, "spec.schedule", DC_SCHEDULE_MANUAL);
@@ -241,11 +232,11 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
     return json_pack(
         "{ss sb so* so* ss* so* so so sO* sO*}", "phase", "Scheduled", "readyToUse", false,
         "lastRequest", make_request(schedule, takes ? starting : NULL), "lastScheduleTime",
-        takes && plan->is_due ? format_time(plan->due_s)
+        takes && plan->is_due ? dc_time_to_json(plan->due_s)
                               : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
-        format_time(plan->success_s), "overdueTime", format_time(plan->overdue_s),
-        "adoptedUntil", format_time(dc_scheduled_find_adopted_until(schedule, members)),
+        dc_time_to_json(plan->success_s), "overdueTime", dc_time_to_json(plan->overdue_s),
+        "adoptedUntil", dc_time_to_json(dc_scheduled_find_adopted_until(schedule, members)),
         "lastEviction", dc_json_at(schedule, "status.lastEviction"), "skippedUntil",
         dc_json_at(schedule, "status.skippedUntil"));
 }
@@ -323,7 +314,8 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
         out->incomplete |= !dc_json_put(out->status, "refusesLosses", json_true());
     if (is_manual(schedule))
         out->incomplete |= !dc_json_put(out->status, "manual", json_true());
-    dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
+    dc_set_condition(out, v, schedule, "Scheduled", plan->condition.is, plan->condition.reason,
+                     plan->condition.message);
     report_exceptions(v, schedule, members, out);
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",

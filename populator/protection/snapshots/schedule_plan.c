@@ -5,7 +5,6 @@
  */
 #include "snapshots/schedule_plan.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -75,67 +74,58 @@ static bool is_ever_due(const struct dc_ws_scheduled *o)
     return !o->problem[0] && dc_schedule_next(&o->schedule, o->now_s) != DC_SCHEDULE_NEVER;
 }
 
-__attribute__((format(printf, 4, 5))) static void set_health(struct dc_ws_schedule_plan *p,
-                                                             bool is, const char *reason,
-                                                             const char *fmt, ...)
-{
-    va_list args;
-
-    p->is_good = is;
-    p->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
-    va_end(args);
-}
-
 static void describe_health(const struct dc_ws_scheduled *o, const struct schedule_summary *s,
                             struct dc_ws_schedule_plan *p)
 {
     if (o->problem[0])
-        set_health(p, false, "InvalidSchedule", "%s", o->problem);
+        dc_plan_condition(&p->condition, false, "InvalidSchedule", "%s", o->problem);
     else if (!is_ever_due(o))
-        set_health(p, false, "InvalidSchedule",
-                   "spec.schedule never matches; expected a date that exists");
+        dc_plan_condition(&p->condition, false, "InvalidSchedule",
+                          "spec.schedule never matches; expected a date that exists");
     else if (o->refusal[0])
-        set_health(p, false, "Refused", "%s", o->refusal);
+        dc_plan_condition(&p->condition, false, "Refused", "%s", o->refusal);
     else if (o->suspended)
-        set_health(p, false, "Suspended", "spec.suspend is true");
+        dc_plan_condition(&p->condition, false, "Suspended", "spec.suspend is true");
     else if (o->obstacle)
-        set_health(p, false, "CannotSnapshot", "%s", o->obstacle);
+        dc_plan_condition(&p->condition, false, "CannotSnapshot", "%s", o->obstacle);
     else if (s->n_unready >= UNREADY_MAX)
-        set_health(p, false, "Stalled",
-                   "%zu snapshots were taken but are not ready, so no other one is started: "
-                   "check %s, and delete it if its storage will never complete it",
-                   s->n_unready, s->unready->name);
+        dc_plan_condition(
+            &p->condition, false, "Stalled",
+            "%zu snapshots were taken but are not ready, so no other one is started: "
+            "check %s, and delete it if its storage will never complete it",
+            s->n_unready, s->unready->name);
     else if (s->ended && s->ended->loss_text)
-        set_health(p, false, s->ended->succeeded ? "Degraded" : "LastFailed", "%s: %s",
-                   s->ended->name, s->ended->loss_text);
+        dc_plan_condition(&p->condition, false, s->ended->succeeded ? "Degraded" : "LastFailed",
+                          "%s: %s", s->ended->name, s->ended->loss_text);
     else if (s->ended && !s->ended->succeeded)
-        set_health(p, false, "LastFailed", "the latest snapshot failed: check %s",
-                   s->ended->name);
+        dc_plan_condition(&p->condition, false, "LastFailed",
+                          "the latest snapshot failed: check %s", s->ended->name);
     else if (s->ended && s->ended->missing)
-        set_health(p, false, "Incomplete", "the latest snapshot lacks PVC %s: check %s",
-                   s->ended->missing, s->ended->name);
+        dc_plan_condition(&p->condition, false, "Incomplete",
+                          "the latest snapshot lacks PVC %s: check %s", s->ended->missing,
+                          s->ended->name);
     else if (s->ended && !s->ended->whole)
-        set_health(p, false, "Incomplete", "the latest snapshot cannot be restored: check %s",
-                   s->ended->name);
+        dc_plan_condition(&p->condition, false, "Incomplete",
+                          "the latest snapshot cannot be restored: check %s", s->ended->name);
     else if (o->now_s >= p->overdue_s)
-        set_health(p, false, "Overdue", "no snapshot was completed in time; %s%s",
-                   s->whole ? "the latest is " : "there is none",
-                   s->whole ? s->whole->name : "");
+        dc_plan_condition(
+            &p->condition, false, "Overdue", "no snapshot was completed in time; %s%s",
+            s->whole ? "the latest is " : "there is none", s->whole ? s->whole->name : "");
     else if (s->ended)
-        set_health(p, true, "OnSchedule", "the latest snapshot is %s", s->ended->name);
+        dc_plan_condition(&p->condition, true, "OnSchedule", "the latest snapshot is %s",
+                          s->ended->name);
     else if (o->n_taken > 0)
-        set_health(p, true, "OnSchedule", "the first snapshot is not complete yet");
+        dc_plan_condition(&p->condition, true, "OnSchedule",
+                          "the first snapshot is not complete yet");
     else
-        set_health(p, true, "OnSchedule", "no snapshot was due yet");
+        dc_plan_condition(&p->condition, true, "OnSchedule", "no snapshot was due yet");
 }
 
 static void describe_kept_last_copy(const struct dc_ws_scheduled *o,
                                     const struct dc_ws_member *spared,
                                     struct dc_ws_schedule_plan *p)
 {
-    const size_t len = strlen(p->message);
+    const size_t len = strlen(p->condition.message);
     char size[DC_SIZE_TEXT];
     const json_t *volume;
     uint64_t bytes = 0;
@@ -143,7 +133,7 @@ static void describe_kept_last_copy(const struct dc_ws_scheduled *o,
 
     json_array_foreach (spared->volumes, i, volume)
         bytes += dc_json_quantity(volume, "restoreSize");
-    (void)snprintf(p->message + len, sizeof p->message - len,
+    (void)snprintf(p->condition.message + len, sizeof p->condition.message - len,
                    "; %s is the last copy of PVC %s, and is kept until %s (%s)", spared->name,
                    dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)),
                    spared->last_copy_ttl_s > 0 ? "spec.lastCopyTTLSeconds ends"
@@ -154,10 +144,10 @@ static void describe_kept_last_copy(const struct dc_ws_scheduled *o,
 static void describe_failed_deletion(const struct dc_ws_scheduled *o,
                                      struct dc_ws_schedule_plan *p)
 {
-    const size_t len = strlen(p->message);
+    const size_t len = strlen(p->condition.message);
 
-    (void)snprintf(p->message + len, sizeof p->message - len, "; %s cannot be deleted: %s",
-                   o->undeleted, o->why_undeleted);
+    (void)snprintf(p->condition.message + len, sizeof p->condition.message - len,
+                   "; %s cannot be deleted: %s", o->undeleted, o->why_undeleted);
 }
 
 static int64_t find_retry_time(const struct dc_ws_scheduled *o,

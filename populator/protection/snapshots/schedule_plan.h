@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "base/text/json.h"
+#include "runtime/planned_condition.h"
 #include "runtime/schedule/schedule.h"
 #include "snapshots/initial_status.h"
 #include "snapshots/retention.h"
@@ -65,9 +66,7 @@ struct dc_ws_schedule_plan {
     bool is_starting;  /* Keep status.startingSnapshot. */
     int64_t success_s; /* The time of the latest complete snapshot, or 0. */
     int64_t overdue_s; /* When the next complete snapshot becomes overdue. */
-    bool is_good;
-    const char *reason; /* The reason for the Scheduled condition. */
-    char message[2 * DC_WS_TEXT_SIZE];
+    struct dc_planned_condition condition; /* The Scheduled condition. */
 };
 
 /* Decides the schedule's next action and status. *ret borrows from `o`. */

@@ -372,7 +372,7 @@ static void observe_denied_hooks(struct dc_view *v, const json_t *snapshot,
 
 static const json_t *find_condition(const json_t *snapshot)
 {
-    return dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+    return dc_json_condition(snapshot, "Ready");
 }
 
 static void observe_snapshot(struct dc_view *v, const json_t *snapshot,

@@ -2,20 +2,9 @@
 /* snapshots/volume_plan.c - decides from its VolumeSnapshots whether a snapshot succeeded. */
 #include "snapshots/plan.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
-__attribute__((format(printf, 3, 4))) static void set_condition_message(struct dc_ws_plan *p,
-                                                                        const char *reason,
-                                                                        const char *fmt, ...)
-{
-    va_list args;
-
-    p->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
-    va_end(args);
-}
+#include "runtime/planned_condition.h"
 
 /* A summary of all VolumeSnapshots. */
 struct volume_summary {
@@ -61,7 +50,7 @@ static void plan_failed(const struct dc_ws_observed *o, const struct volume_summ
     if (s->present > 0)
         p->action = DC_WS_DELETE;
     if (o->phase == DC_WS_FAILED)
-        set_condition_message(p, o->reason, "%s", o->message);
+        dc_set_reason(p, o->reason, "%s", o->message);
 }
 
 static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
@@ -70,9 +59,9 @@ static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     if (!o->refusal[0] || o->age_s < o->deadline_s)
         return;
     p->action = DC_WS_REFUSE;
-    set_condition_message(p, "DeadlineExceeded",
-                          "the snapshot could not begin within %lld s; latest error: %s",
-                          (long long)o->deadline_s, o->refusal);
+    dc_set_reason(p, "DeadlineExceeded",
+                  "the snapshot could not begin within %lld s; latest error: %s",
+                  (long long)o->deadline_s, o->refusal);
 }
 
 static void plan_progress(const struct dc_ws_observed *o, const struct volume_summary *s,
@@ -80,27 +69,27 @@ static void plan_progress(const struct dc_ws_observed *o, const struct volume_su
 {
     p->cut = s->cut == o->n_volumes;
     if (s->lost[0]) {
-        set_condition_message(p, "VolumeSnapshotMissing",
-                              "%s %s was deleted; create the snapshot again",
-                              get_kind_name(o, s), s->lost);
+        dc_set_reason(p, "VolumeSnapshotMissing",
+                      "%s %s was deleted; create the snapshot again", get_kind_name(o, s),
+                      s->lost);
         plan_failed(o, s, p);
     } else if (s->ready == o->n_volumes) {
         p->phase = DC_WS_SUCCEEDED;
         p->ready = true;
-        set_condition_message(p, "Ready", "the snapshot is complete");
+        dc_set_reason(p, "Ready", "the snapshot is complete");
     } else if (p->cut && o->age_s >= o->ready_deadline_s) {
-        set_condition_message(
+        dc_set_reason(
             p, "DeadlineExceeded", "%zu of %zu volume snapshots became ready within %lld s%s%s",
             s->ready, o->n_volumes, (long long)o->ready_deadline_s,
             s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
         plan_failed(o, s, p);
     } else if (p->cut) {
         p->wait_s = o->ready_deadline_s - o->age_s;
-        set_condition_message(
-            p, "NotReadyYet", "%zu of %zu volume snapshots are ready; all have been taken%s%s",
-            s->ready, o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
+        dc_set_reason(p, "NotReadyYet",
+                      "%zu of %zu volume snapshots are ready; all have been taken%s%s",
+                      s->ready, o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
     } else if (o->age_s >= o->deadline_s) {
-        set_condition_message(
+        dc_set_reason(
             p, "DeadlineExceeded", "%zu of %zu volume snapshots were taken within %lld s%s%s",
             s->cut, o->n_volumes, (long long)o->deadline_s,
             s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
@@ -108,9 +97,8 @@ static void plan_progress(const struct dc_ws_observed *o, const struct volume_su
     } else {
         p->action = s->missing > 0 ? DC_WS_CREATE : DC_WS_NO_ACTION;
         p->wait_s = o->deadline_s - o->age_s;
-        set_condition_message(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s",
-                              s->cut, o->n_volumes, s->error[0] ? "; latest error: " : "",
-                              s->error);
+        dc_set_reason(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s", s->cut,
+                      o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
     }
 }
 
@@ -121,13 +109,12 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct volume_s
     p->cut = true;
     p->ready = s->ready == o->n_volumes;
     if (p->ready)
-        set_condition_message(p, "Ready", "the snapshot is complete");
+        dc_set_reason(p, "Ready", "the snapshot is complete");
     else
-        set_condition_message(
-            p, "VolumeSnapshotMissing",
-            "a %s %s: %s. Without it, the snapshot cannot be restored completely",
-            get_kind_name(o, s), s->lost[0] ? "was deleted" : "cannot be read",
-            s->lost[0] ? s->lost : s->error);
+        dc_set_reason(p, "VolumeSnapshotMissing",
+                      "a %s %s: %s. Without it, the snapshot cannot be restored completely",
+                      get_kind_name(o, s), s->lost[0] ? "was deleted" : "cannot be read",
+                      s->lost[0] ? s->lost : s->error);
 }
 
 void dc_ws_plan_volumes(const struct dc_ws_observed *o, struct dc_ws_plan *ret)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/uid_name.h"
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
@@ -29,18 +30,10 @@ static const char *get_namespace(const json_t *object)
 /* --- PVCs --- */
 
 /* Requires a UID, because a user may name an Import "datavolume-fedora". */
-static bool is_prefix_and_uid(const char *name, const char *prefix)
-{
-    const size_t len = strlen(prefix), uid = 36;
-
-    return strncmp(name, prefix, len) == 0 && strlen(name + len) == uid &&
-           strspn(name + len, "0123456789abcdef-") == uid;
-}
-
 bool dc_velero_is_temporary_source(const char *name)
 {
-    return is_prefix_and_uid(name, DC_DATAVOLUME_SOURCE_PREFIX) ||
-           is_prefix_and_uid(name, DC_CLAIM_SOURCE_PREFIX);
+    return dc_is_prefix_and_uid(name, DC_DATAVOLUME_SOURCE_PREFIX) ||
+           dc_is_prefix_and_uid(name, DC_CLAIM_SOURCE_PREFIX);
 }
 
 const char *dc_velero_datavolume_of(const json_t *claim)

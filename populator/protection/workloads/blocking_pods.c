@@ -11,7 +11,6 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "runtime/frame/cached_pod.h"
-#include "runtime/schedule/schedule.h"
 #include "workloads/run_state.h"
 
 #define NAME_SIZE 320
@@ -90,7 +89,7 @@ bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
 
 int64_t dc_ws_get_readiness_time(const json_t *pod)
 {
-    const json_t *ready = dc_json_find(dc_json_at(pod, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(pod, "Ready");
 
     return DC_MAX(dc_time_s(ready, "lastTransitionTime"),
                   dc_time_s(pod, "metadata.creationTimestamp"));

@@ -25,9 +25,7 @@ void dc_copy_resume(const json_t *claim, struct dc_outcome *out)
 
 static bool has_reason(const json_t *population, const char *reason)
 {
-    return dc_json_text_is(
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", DC_PREPARED),
-        "reason", reason);
+    return dc_json_text_is(dc_json_condition(population, DC_PREPARED), "reason", reason);
 }
 
 bool dc_copy_is_prepared(const json_t *population)

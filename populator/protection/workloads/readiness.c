@@ -7,7 +7,6 @@
 #include "base/num.h"
 #include "runtime/condition.h"
 #include "runtime/frame/cached_pod.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/stop_names.h"
 #include "workloads/groups.h"
 #include "workloads/lock.h"

@@ -6,7 +6,6 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"

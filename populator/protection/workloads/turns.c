@@ -6,7 +6,6 @@
 
 #include "base/num.h"
 #include "runtime/condition.h"
-#include "runtime/schedule/schedule.h"
 #include "workloads/stop.h"
 
 #define QUEUED "Queued"
@@ -15,7 +14,7 @@
 
 static const json_t *find_condition(const json_t *status)
 {
-    return dc_json_find(json_object_get(status, "conditions"), "type", QUEUED);
+    return dc_json_status_condition(status, QUEUED);
 }
 
 bool dc_turn_is_queued(const json_t *operation)

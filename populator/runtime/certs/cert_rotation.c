@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/time/duration.h"
 #include "decant/cleanup.h"
 
 /*
@@ -34,21 +35,11 @@ static const struct {
     [DC_LEAF_METRICS] = {"decant-metrics", true},
 };
 
-static int parse_time(const char *option, const char *text, uint64_t *ret_s, struct dc_err *err)
+static int parse_lifetime(const char *option, const char *text, uint64_t *ret_s,
+                          struct dc_err *err)
 {
-    static const struct {
-        char unit;
-        uint64_t s;
-    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-    bool digit = text[0] >= '1' && text[0] <= '9';
-    char *end = NULL;
-    unsigned long n = digit ? strtoul(text, &end, 10) : 0;
-
-    for (size_t i = 0; digit && i < DC_LEN(units); i++)
-        if (end[0] == units[i].unit && !end[1] && n <= TIME_MAX_S / units[i].s) {
-            *ret_s = n * units[i].s;
-            return 0;
-        }
+    if (dc_duration_parse(text, ret_s) && *ret_s <= TIME_MAX_S)
+        return 0;
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "--%s %s: expected a duration of up to 36500d, such as 12h or 90d; units "
                    "are s, m, h, d",
@@ -60,10 +51,10 @@ int dc_lifetimes_parse(const char *leaf, const char *ca, struct dc_lifetimes *re
 {
     struct dc_lifetimes l;
 
-    if (parse_time("certificate-life", leaf, &l.leaf_s, err) != 0)
+    if (parse_lifetime("certificate-life", leaf, &l.leaf_s, err) != 0)
         return -1;
     l.ca_s = DC_MIN(10 * l.leaf_s, TIME_MAX_S);
-    if (ca && parse_time("authority-life", ca, &l.ca_s, err) != 0)
+    if (ca && parse_lifetime("authority-life", ca, &l.ca_s, err) != 0)
         return -1;
     if (l.leaf_s < LIFE_MIN_S)
         return dc_fail(err, DC_BAD_INPUT, 0, "--certificate-life %s: expected at least %ds",

@@ -149,11 +149,6 @@ struct health_verdict {
     const char *reason, *message;
 };
 
-static const json_t *find_condition(const json_t *status, const char *type)
-{
-    return dc_json_find(json_object_get(status, "conditions"), "type", type);
-}
-
 static bool has_reason(const json_t *condition, const char *const *reasons)
 {
     while (*reasons && !dc_json_text_is(condition, "reason", *reasons))
@@ -165,7 +160,7 @@ static struct health_verdict apply_rules(const struct health_rule *r, const json
                                          bool is_failing)
 {
     for (; r->unmet; r++) {
-        const json_t *condition = find_condition(status, r->unmet);
+        const json_t *condition = dc_json_status_condition(status, r->unmet);
 
         if (condition && !dc_json_text_is(condition, "status", "True") &&
             (!r->reasons || has_reason(condition, r->reasons)) &&
@@ -186,13 +181,14 @@ static struct health_verdict evaluate_health(enum dc_kube_kind kind, const json_
      * The cache controller may write an Import's status before the source is probed. Blank and
      * backup sources are not probed, except for a restore.
      */
-    if (kind == DC_KUBE_IMPORT && dc_json_int(find_condition(status, "Probed"), GENERATION) !=
-                                      dc_json_int(object, "metadata.generation"))
+    if (kind == DC_KUBE_IMPORT &&
+        dc_json_int(dc_json_status_condition(status, "Probed"), GENERATION) !=
+            dc_json_int(object, "metadata.generation"))
         return dc_json_at(object, "spec.blank") || dc_json_at(object, "spec.backup")
                    ? (struct health_verdict){.health = CURRENT}
                    : (struct health_verdict){IN_PROGRESS, "Probing",
                                              "the source is being read"};
-    if (kind == DC_KUBE_VMEXPORT && !find_condition(status, "Ready"))
+    if (kind == DC_KUBE_VMEXPORT && !dc_json_status_condition(status, "Ready"))
         return (struct health_verdict){IN_PROGRESS, "Starting",
                                        "its VolumeExport has no status yet"};
     return apply_rules(rules[kind], status, is_failing);
@@ -247,9 +243,9 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
      * current step has taken. See runtime/progress_state.h.
      */
     const json_t *before = json_object_get(object, "status");
-    const bool continues =
-        verdict.health == FAILED ||
-        dc_json_text_is(find_condition(before, RECONCILING), "reason", verdict.reason);
+    const bool continues = verdict.health == FAILED ||
+                           dc_json_text_is(dc_json_status_condition(before, RECONCILING),
+                                           "reason", verdict.reason);
     json_t *condition = dc_condition_make(
         verdict.health == FAILED ? STALLED : RECONCILING, true, verdict.reason, verdict.message,
         continues ? json_object_get(before, "conditions") : NULL, now);
@@ -295,7 +291,7 @@ bool dc_health_is_stale(enum dc_kube_kind kind, const json_t *object)
     if (observed)
         return !json_equal(observed, dc_json_at(object, "metadata.generation"));
     return evaluate_health(kind, object, status, false).health == FAILED &&
-           !find_condition(status, STALLED);
+           !dc_json_status_condition(status, STALLED);
 }
 
 void dc_health_refresh(struct dc_view *v, const json_t *object, void *state,

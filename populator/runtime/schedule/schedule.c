@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "base/num.h"
-#include "base/time/clock.h"
+#include "base/time/duration.h"
 #include "decant/cleanup.h"
 
 #define MINUTE_S 60
@@ -127,26 +127,16 @@ static int parse_fields(char *text, struct dc_schedule *ret, struct dc_err *err)
     return 0;
 }
 
-/* Parse a Go-style duration of whole seconds, such as "1h30m". */
-static int parse_duration(const char *text, int64_t *ret, struct dc_err *err)
+static int parse_interval(const char *text, int64_t *ret_s, struct dc_err *err)
 {
-    int64_t all = 0;
+    uint64_t every_s;
 
-    for (const char *at = text; *at || at == text;) {
-        char *unit;
-        long n = strtol(at, &unit, 10);
-        int64_t unit_s = *unit == 'h' ? HOUR_S : *unit == 'm' ? MINUTE_S : *unit == 's';
-
-        if (unit == at || *at == '-' || *at == '+' || *at == ' ' || unit_s == 0 || n < 0 ||
-            n > DAYS_AHEAD * 24)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "@every \"%s\": expected a duration such as 12h or 1h30m", text);
-        all += n * unit_s;
-        at = unit + 1;
-    }
-    if (all == 0)
+    if (!dc_duration_parse(text, &every_s) || every_s > (uint64_t)DAYS_AHEAD * DAY_S)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "@every \"%s\": expected a duration such as 12h or 1h30m", text);
+    if (every_s == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "@every \"%s\": expected at least 1s", text);
-    *ret = all;
+    *ret_s = (int64_t)every_s;
     return 0;
 }
 
@@ -162,7 +152,7 @@ static int parse_shorthand(const char *text, struct dc_schedule *ret, struct dc_
     char copy[16];
 
     if (strncmp(text, every, strlen(every)) == 0)
-        return parse_duration(text + strlen(every), &ret->every_s, err);
+        return parse_interval(text + strlen(every), &ret->every_s, err);
     for (size_t i = 0; i < DC_LEN(words); i++)
         if (strcmp(text, words[i].word) == 0) {
             (void)snprintf(copy, sizeof copy, "%s", words[i].fields);

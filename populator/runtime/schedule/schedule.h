@@ -7,7 +7,7 @@
  *
  *     minute hour day-of-month month day-of-week    "0 12 * * MON-FRI", "15 2,14 1-7/2 JAN *"
  *     @yearly @annually @monthly @weekly @daily @midnight @hourly
- *     @every 1h30m                                  measured from the last run
+ *     @every 1h30m, @every 7d                       measured from the last run
  *
  * If both day of month and day of week are restricted, either may match. Sunday is 0 or 7.
  * Times are in spec.timeZone or UTC; a TZ=UTC or CRON_TZ=UTC prefix is accepted.

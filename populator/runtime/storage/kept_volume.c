@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text/buf.h"
+#include "base/text/uid_name.h"
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
@@ -66,14 +67,6 @@ bool dc_is_kept_because(const json_t *volume, enum dc_kept_reason reason)
     return dc_annotation_equals(volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
 }
 
-static bool starts_with_uid_after(const char *name, const char *prefix)
-{
-    const size_t length = strlen(prefix), uid_length = 36;
-
-    return strncmp(name, prefix, length) == 0 &&
-           strspn(name + length, "0123456789abcdef-") >= uid_length;
-}
-
 /*
  * Recognises the PVCs that Decant creates in users' namespaces: those of exports, drills and
  * snapshots, which it populates, and proxies, which it does not. A name justifies a report, but
@@ -84,11 +77,11 @@ static bool had_temporary_pvc(const json_t *volume)
     const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
 
     if (dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM))
-        return starts_with_uid_after(name, DC_EXPORT_ID_PREFIX) ||
-               starts_with_uid_after(name, DC_DRILL_PREFIX) ||
-               starts_with_uid_after(name, DC_WS_COPY_PREFIX);
-    return starts_with_uid_after(name, DC_TEMPORARY_PVC_NAME_PREFIX) ||
-           starts_with_uid_after(name, DC_COPY_SOURCE_NAME_PREFIX);
+        return dc_skip_prefix_and_uid(name, DC_EXPORT_ID_PREFIX) ||
+               dc_skip_prefix_and_uid(name, DC_DRILL_PREFIX) ||
+               dc_skip_prefix_and_uid(name, DC_WS_COPY_PREFIX);
+    return dc_skip_prefix_and_uid(name, DC_TEMPORARY_PVC_NAME_PREFIX) ||
+           dc_skip_prefix_and_uid(name, DC_COPY_SOURCE_NAME_PREFIX);
 }
 
 bool dc_is_kept_duplicate(const json_t *volume)

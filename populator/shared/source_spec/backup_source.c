@@ -18,7 +18,6 @@
 #include "runtime/frame/view.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/volumes/quota.h"
 
 static char *to_protobuf_string(const char *text)

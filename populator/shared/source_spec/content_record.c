@@ -11,7 +11,6 @@
 #include "base/text/buf.h"
 #include "kube/object.h"
 #include "net/http.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/source_version.h"
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/renewed_url.h"

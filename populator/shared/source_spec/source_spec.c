@@ -16,7 +16,6 @@
 #include "net/user_header.h"
 #include "recovery/volumes.h"
 #include "rpc/rpc.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/token_services.h"

@@ -11,7 +11,6 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"

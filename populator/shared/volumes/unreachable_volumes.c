@@ -2,7 +2,6 @@
 /* shared/volumes/unreachable_volumes.c - distinguishes node-local volumes from zonal ones. */
 #include "shared/volumes/unreachable_volumes.h"
 
-#include "runtime/schedule/schedule.h"
 #include "runtime/storage/traits.h"
 #include "shared/volumes/node_selection.h"
 

@@ -11,6 +11,7 @@
 #include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/volumes/operation_copy.h"
 
 /* The limit of the CRDs. */
 #define STORAGE_MAX       100
@@ -180,19 +181,13 @@ static const json_t *find_schedule(struct dc_view *v, const json_t *snapshot)
 
 bool dc_clone_keeps_route(struct dc_view *v, const json_t *claim, const json_t *source)
 {
-    const json_t *owner = dc_find_owner(claim, "WorkloadSnapshot");
+    const struct dc_operation_copy copy =
+        dc_find_operation_copy(v, claim, DC_KUBE_WORKLOADSNAPSHOT);
+    const json_t *schedule = copy.volume ? find_schedule(v, copy.operation) : NULL;
 
-    if (!owner)
-        return false;
-    const json_t *snapshot = dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(claim),
-                                         dc_json_str(owner, "name"));
-    const json_t *volume =
-        dc_json_find(dc_json_at(snapshot, "status.volumes"), "copyName", dc_name(claim));
-    const json_t *schedule = find_schedule(v, snapshot);
-
-    return schedule && dc_json_text_is(snapshot, "status.phase", "InProgress") &&
-           !dc_json_str(volume, "copyUID") &&
-           dc_json_text_is(volume, "claimUID",
+    return schedule && dc_json_text_is(copy.operation, "status.phase", "InProgress") &&
+           !dc_json_str(copy.volume, "copyUID") &&
+           dc_json_text_is(copy.volume, "claimUID",
                            dc_json_text_or_empty(source, "spec.claimRef.uid")) &&
            dc_export_keeps_route(v, schedule, source);
 }

@@ -25,8 +25,9 @@
 #define DC_ANNOTATION_END_EXCEPTIONS "protection.decant.dev/end-upgrade-exceptions"
 
 /* The conditions of a schedule that needs an exception. They are absent otherwise. */
-#define DC_ROUTE_KEPT       "RouteKept"
-#define DC_DESTINATION_KEPT "DestinationKept"
+#define DC_ROUTE_KEPT           "RouteKept"
+#define DC_DESTINATION_KEPT     "DestinationKept"
+#define DC_EXCEPTION_CONDITIONS DC_ROUTE_KEPT, DC_DESTINATION_KEPT
 
 /* In the record: the exception for the destination has yet to be tested. */
 #define DC_DESTINATION_UNTESTED "Untested"

@@ -18,7 +18,6 @@
 #include "plan/plan.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/process/runtime.h"
-#include "runtime/schedule/schedule.h"
 #include "shared/agent_client/job_calls.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/worker_pod/worker_launch.h"

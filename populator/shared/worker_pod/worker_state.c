@@ -30,11 +30,6 @@ static void set_reason(struct dc_worker_report *r, const char *reason, const cha
     r->reason = reason;
 }
 
-static const json_t *get_condition(const json_t *pod, const char *type)
-{
-    return dc_json_find(dc_json_at(pod, "status.conditions"), "type", type);
-}
-
 /* Returns whether a container's waiting reason is one of the kubelet's image pull errors. */
 static bool is_image_pull_error(const char *reason)
 {
@@ -61,7 +56,7 @@ static bool is_starting(const char *reason)
 static void report_waiting(struct dc_worker_report *r, const char *problem, const json_t *pod,
                            const json_t *status)
 {
-    const json_t *scheduled = get_condition(pod, "PodScheduled");
+    const json_t *scheduled = dc_json_condition(pod, "PodScheduled");
     const json_t *waiting = dc_json_at(status, "state.waiting");
     const char *reason = dc_json_text_or_empty(waiting, "reason");
     const char *message = dc_json_text_or_empty(waiting, "message");
@@ -79,7 +74,7 @@ static void report_waiting(struct dc_worker_report *r, const char *problem, cons
 
 static void report_end(struct dc_worker_report *r, const json_t *pod, const json_t *status)
 {
-    const json_t *target = get_condition(pod, "DisruptionTarget");
+    const json_t *target = dc_json_condition(pod, "DisruptionTarget");
     const json_t *ended = dc_json_at(status, "state.terminated");
     const char *reason = dc_json_text_or_empty(pod, "status.reason");
     const char *words = dc_json_text_or_empty(pod, "status.message");

@@ -450,6 +450,7 @@ static void lifetime_options_are_parsed_or_rejected(void **state)
         {"90d", NULL, 90 * DAY, 900 * DAY},
         {"12s", "48s", 12, 48},
         {"2m", "1h", 120, 3600},
+        {"1h30m", "1d12h", 5400, 129600},
         {"36500d", NULL, 0, 0}, /* The CA would have to live even longer. */
         {"9000d", NULL, 9000LL * DAY, 36500LL * DAY},
         {"11s", NULL, 0, 0},

@@ -68,7 +68,7 @@ static void hook_timeouts_are_parsed_as_go_durations(void **state)
         const char *text;
         int64_t s;
     } rows[] = {{"30s", 30}, {"1m30s", 90}, {"500ms", 1}, {"1h", 3600}, {"300", 0},
-                {"", 0},     {"s", 0},      {"-5s", 0},   {"5d", 0}};
+                {"", 0},     {"s", 0},      {"-5s", 0},   {"5w", 0}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)

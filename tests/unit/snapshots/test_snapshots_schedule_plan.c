@@ -72,7 +72,7 @@ static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
     struct dc_ws_schedule_plan p;
 
     dc_ws_plan_schedule(o, &p);
-    assert_int_equal(p.is_good, strcmp(p.reason, "OnSchedule") == 0);
+    assert_int_equal(p.condition.is, strcmp(p.condition.reason, "OnSchedule") == 0);
     return p;
 }
 
@@ -147,7 +147,7 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
         if (!p.victim)
             assert_int_equal(p.action == DC_WS_SCHEDULE_TAKE ? p.due_s : p.wake_s,
                              rows[i].time_s);
-        assert_string_equal(p.reason, rows[i].reason);
+        assert_string_equal(p.condition.reason, rows[i].reason);
     }
 }
 
@@ -159,7 +159,7 @@ static void a_degraded_snapshot_is_no_success(void **state)
 
     (void)state;
     assert_int_equal(p.success_s, 0);
-    assert_string_equal(p.message, "1: loss");
+    assert_string_equal(p.condition.message, "1: loss");
 }
 
 static void each_obstacle_of_a_schedule_has_its_reason(void **state)
@@ -174,17 +174,17 @@ static void each_obstacle_of_a_schedule_has_its_reason(void **state)
     o.suspended = true;
     p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
-    assert_string_equal(p.reason, "Suspended");
+    assert_string_equal(p.condition.reason, "Suspended");
     o.suspended = false;
     o.problem = "five fields";
     p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
-    assert_string_equal(p.reason, "InvalidSchedule");
+    assert_string_equal(p.condition.reason, "InvalidSchedule");
     o.problem = "";
     o.refusal = "quota";
     p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_TAKE);
-    assert_string_equal(p.reason, "Refused");
+    assert_string_equal(p.condition.reason, "Refused");
 }
 
 static void a_missing_snapshot_becomes_overdue(void **state)
@@ -219,7 +219,7 @@ static void the_status_mentions_the_last_copy_of_a_pvc(void **state)
     (void)state;
     o.keep.last = 1;
     p = make_plan(&o);
-    assert_non_null(strstr(p.message, "1 is the last copy of PVC b"));
+    assert_non_null(strstr(p.condition.message, "1 is the last copy of PVC b"));
 }
 
 static void a_starting_snapshot_is_not_taken_twice(void **state)
@@ -372,8 +372,8 @@ static void the_condition_explains_what_is_kept(void **state)
         taken[0].volumes = sized;
         taken[0].last_copy_ttl_s = rows[i].ttl_s;
         const struct dc_ws_schedule_plan p = make_plan(&o);
-        assert_string_equal(p.message, rows[i].message);
-        assert_int_equal(p.is_good, rows[i].is_good);
+        assert_string_equal(p.condition.message, rows[i].message);
+        assert_int_equal(p.condition.is, rows[i].is_good);
     }
 }
 
@@ -384,11 +384,11 @@ static void a_problem_is_reported_with_its_cause(void **state)
 
     (void)state;
     o.now_s = NOON + HOUR;
-    assert_non_null(strstr(make_plan(&o).message, "check 1,"));
+    assert_non_null(strstr(make_plan(&o).condition.message, "check 1,"));
     o.n_taken = 0;
     assert_true(make_plan(&o).is_due);
     o.problem = "unknown time zone";
-    assert_string_equal(make_plan(&o).message, o.problem);
+    assert_string_equal(make_plan(&o).condition.message, o.problem);
 }
 
 static void a_long_message_is_truncated(void **state)
@@ -405,7 +405,8 @@ static void a_long_message_is_truncated(void **state)
     for (o.n_taken = 2; o.n_taken <= 3; o.n_taken++) {
         const struct dc_ws_schedule_plan p = make_plan(&o);
 
-        assert_int_equal(strnlen(p.message, sizeof p.message), sizeof p.message - 1);
+        assert_int_equal(strnlen(p.condition.message, sizeof p.condition.message),
+                         sizeof p.condition.message - 1);
     }
 }
 

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 
 #include "base/system/executable_path.h"
 #include "base/system/files.h"
+#include "base/system/spawn.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
@@ -270,7 +270,10 @@ static void add_option(struct command *c, const char *option, const char *value)
 static int start_command(const struct class_test *p, struct command *c, int output, pid_t *ret,
                          struct dc_err *err)
 {
-    posix_spawn_file_actions_t actions;
+    const struct dc_spawn child = {.program = dc_get_executable_path(),
+                                   .args = (char *const *)(uintptr_t)c->word,
+                                   .output = output,
+                                   .errors = output};
 
     add_option(c, "--namespace", p->ns);
     add_option(c, "--gateway-namespace", p->system_ns);
@@ -279,12 +282,7 @@ static int start_command(const struct class_test *p, struct command *c, int outp
     add_option(c, "--context", p->settings->context);
     add_option(c, "--ca-file", p->settings->ca_file);
     c->word[c->n] = p->settings->forward ? "--forward" : NULL;
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO);
-    const int rc = posix_spawn(ret, dc_get_executable_path(), &actions, NULL,
-                               (char *const *)(uintptr_t)c->word, environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
+    const int rc = dc_spawn(&child, ret);
     return rc == 0 ? 0 : dc_fail(err, DC_INTERNAL, rc, "start decant %s", c->word[1]);
 }
 

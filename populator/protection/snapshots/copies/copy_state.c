@@ -38,8 +38,7 @@ static void observe_population(struct dc_view *v, const json_t *snapshot,
         dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(copy->claim), dc_name(copy->claim));
     const struct dc_activity activity = dc_activity_of(population);
     const int64_t limit_ms = dc_copy_get_failure_limit_ms(snapshot, population);
-    const json_t *condition =
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+    const json_t *condition = dc_json_condition(population, "Populated");
 
     if (!dc_is_owned_by(population, copy->claim) || dc_copy_awaits_driver(snapshot, population))
         return;

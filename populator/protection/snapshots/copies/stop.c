@@ -10,7 +10,6 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "runtime/frame/cached_pod.h"
-#include "runtime/schedule/schedule.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/destination_check.h"
 #include "snapshots/copies/stop_plan.h"

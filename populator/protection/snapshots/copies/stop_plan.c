@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "base/num.h"
-#include "runtime/schedule/schedule.h"
 #include "workloads/groups.h"
 #include "workloads/lock.h"
 #include "workloads/turns.h"
