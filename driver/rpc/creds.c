@@ -9,6 +9,7 @@
 
 #include "base/crypto/pem.h"
 #include "base/num.h"
+#include "base/system/small_file.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
@@ -24,12 +25,6 @@ void dc_rpc_pems_done(struct dc_rpc_pems *p)
     dc_secret_free(&p->text[2]);
     for (size_t i = 0; i < DC_LEN(p->text); i++)
         free(p->text[i]);
-}
-
-static void file_close(FILE **f)
-{
-    if (*f)
-        (void)fclose(*f); /* Errors do not matter for a read-only file. */
 }
 
 /*
@@ -63,24 +58,9 @@ uint64_t dc_rpc_tls_stamp(const struct dc_rpc_tls *tls)
 
 static int read_pem(const char *dir, const char *name, char **ret, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf text = DC_BUF(PEM_MAX);
-    dc_autofree char *path = dc_asprintf("%s/%s", dir, name);
-    char part[4096];
-
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", name);
-    DC_AUTO(file_close) FILE *f = fopen(path, "re");
-    if (!f)
-        return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : DC_DENIED, errno,
-                       "open %s (the TLS directory needs ca.crt, tls.crt and tls.key)", path);
-    for (size_t n; (n = fread(part, 1, sizeof part, f)) > 0;)
-        dc_buf_add(&text, part, n);
-    explicit_bzero(part, sizeof part);
-    if (text.failed || text.len == 0 || ferror(f))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s: expected PEM text of 1 to %u bytes", path,
-                       PEM_MAX);
-    *ret = dc_buf_steal(&text);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
+    if (dc_small_file_read_text(dir, name, PEM_MAX, ret, err) != 0)
+        return dc_wrap(err, "the TLS directory needs ca.crt, tls.crt and tls.key");
+    return 0;
 }
 
 /*

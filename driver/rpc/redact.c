@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "rpc/wire.h"
 
 #define STRING_MAX 120
@@ -25,12 +26,22 @@ bool dc_redact_is_secret(const char *field)
 
 static void add_string(struct dc_buf *out, const uint8_t *data, size_t len)
 {
+    const size_t shown = DC_MIN(len, (size_t)STRING_MAX);
+    char text[STRING_MAX + 1] = "", escape[DC_VISIBLE_SIZE];
+
+    memcpy(text, data, shown);
     dc_buf_adds(out, "\"");
-    for (size_t i = 0; i < len && i < STRING_MAX; i++) {
-        if (data[i] < ' ' || data[i] == '"' || data[i] == '\\')
-            dc_buf_addf(out, "\\x%02x", data[i]);
-        else
-            dc_buf_add(out, data + i, 1);
+    for (size_t i = 0; i < shown;) {
+        bool is_printable = false;
+        const size_t n = text[i] ? dc_scan_printable_char(text + i, &is_printable) : 1;
+
+        if (is_printable && text[i] != '"' && text[i] != '\\') {
+            dc_buf_add(out, text + i, n);
+        } else {
+            (void)dc_escape_char(text + i, escape);
+            dc_buf_adds(out, escape);
+        }
+        i += n;
     }
     dc_buf_adds(out, len > STRING_MAX ? "\"..." : "\"");
 }

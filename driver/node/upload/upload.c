@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
+#include "base/text/hex.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -120,15 +121,14 @@ static char *format_resume_file(struct dc_push_source *in)
 {
     dc_autobuf struct dc_buf text = DC_BUF(RESUME_FILE_MAX);
     uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
+    char hex[2 * sizeof head + 1];
     struct dc_push_source_state s;
     size_t n = dc_push_source_copy_head(in, head, sizeof head);
 
     dc_push_source_get_state(in, &s);
     if (n == 0 || s.total == 0)
         return NULL; /* Resuming needs both the first bytes and the total size. */
-    dc_buf_addf(&text, "%llu ", (unsigned long long)s.total);
-    for (size_t i = 0; i < n; i++)
-        dc_buf_addf(&text, "%02x", head[i]);
+    dc_buf_addf(&text, "%llu %s", (unsigned long long)s.total, dc_hex_encode(head, n, hex));
     return dc_buf_steal(&text);
 }
 

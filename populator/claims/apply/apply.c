@@ -268,10 +268,9 @@ static void patch_claim(struct dc_action_run *run)
 
 static void keep_volume(struct dc_action_run *run)
 {
-    const char *owner =
-        run->s->handover
-            ? run->s->handover->claim
-            : dc_text(dc_json_annotation(run->s->temporary_pvc, DC_ANNOTATION_CLAIM));
+    const char *owner = run->s->handover ? run->s->handover->claim
+                                         : dc_json_annotation_or_empty(run->s->temporary_pvc,
+                                                                       DC_ANNOTATION_CLAIM);
 
     dc_keep_volume(run->out, run->s->volume, run->action->permit.keep_reason, owner);
 }

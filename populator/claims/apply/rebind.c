@@ -173,7 +173,7 @@ static json_t *make_missing_annotations(const struct dc_observation *s)
     for (size_t i = 0; i < DC_LEN(wanted); i++) {
         const char *key = wanted[i][0], *value = wanted[i][1];
 
-        if (!value || strcmp(dc_text(dc_json_annotation(s->claim, key)), value) == 0)
+        if (!value || strcmp(dc_json_annotation_or_empty(s->claim, key), value) == 0)
             continue;
         annotations = annotations ? annotations : json_object();
         (void)dc_json_put(annotations, key, json_string(value));

@@ -40,7 +40,7 @@ static void patch_record(const json_t *object, const char *text, json_t *ops)
 void dc_record_content_on_volume(const struct dc_action_run *run, json_t *ops)
 {
     const char *digest =
-        dc_text(dc_json_annotation(run->s->temporary_pvc, DC_ANNOTATION_POPULATED));
+        dc_json_annotation_or_empty(run->s->temporary_pvc, DC_ANNOTATION_POPULATED);
     dc_autojson json_t *record = dc_read_content_record(run->s->temporary_pvc);
 
     (void)json_object_update_new(record, json_pack("{ss* ss}", "digest",

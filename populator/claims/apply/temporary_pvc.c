@@ -561,7 +561,7 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (!permit.may_release || dc_volume_is_retained(volume))) {
         /* No user knows about this PV, so it must be reported when its PVC is gone. */
         dc_mark_volume_kept(patch, volume, permit.keep_reason,
-                            dc_text(dc_json_annotation(temporary_pvc, DC_ANNOTATION_CLAIM)));
+                            dc_json_annotation_or_empty(temporary_pvc, DC_ANNOTATION_CLAIM));
         return;
     }
     dc_restore_reclaim_policy(patch, volume);

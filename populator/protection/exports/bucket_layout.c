@@ -12,6 +12,7 @@
 #include "age/age.h"
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "base/time/duration.h"
 #include "chain/names.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
@@ -30,20 +31,9 @@ bool dc_ex_has_workload_source(const json_t *export)
 int64_t dc_ex_ttl(const json_t *export)
 {
     const char *text = dc_json_str(export, "spec.ttlDuration");
-    int64_t seconds = 0;
+    uint64_t ttl_s;
 
-    if (!text)
-        text = "2h";
-    while (*text) {
-        char *unit;
-        int64_t n = strtoll(text, &unit, 10);
-
-        if (unit == text)
-            return seconds;
-        seconds += n * (*unit == 'h' ? 3600 : *unit == 'm' ? 60 : 1);
-        text = unit + (*unit != '\0');
-    }
-    return seconds;
+    return dc_duration_parse(text ? text : "2h", &ttl_s) ? (int64_t)ttl_s : 0;
 }
 
 const json_t *dc_ex_destination(const json_t *export)
@@ -216,12 +206,4 @@ bool dc_ex_is_all_stored(const json_t *export)
 int64_t dc_ex_clamp_time(int64_t time_s)
 {
     return DC_MAX(DC_MIN(time_s, DC_LAST_DATE_S), 0);
-}
-
-json_t *dc_ex_format_time(int64_t time_s)
-{
-    char text[DC_RFC3339_SIZE];
-
-    dc_clock_rfc3339(dc_ex_clamp_time(time_s) * 1000, false, text);
-    return time_s > 0 ? json_string(text) : NULL;
 }

@@ -76,5 +76,3 @@ const json_t *dc_ex_transfer(const json_t *export, unsigned index);
 bool dc_ex_is_all_stored(const json_t *export);
 /* Clamps a time reported by an object store to the range that RFC 3339 can express. */
 int64_t dc_ex_clamp_time(int64_t time_s);
-/* Formats Unix seconds as an RFC 3339 string. Returns NULL for 0. */
-json_t *dc_ex_format_time(int64_t time_s);

@@ -176,8 +176,7 @@ static const struct dc_metric last_copy_bytes = {
 static void measure_histories(const struct dc_ex_context *c, const json_t *export)
 {
     const json_t *list = dc_json_at(export, "status.snapshots");
-    const json_t *condition =
-        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Unambiguous");
+    const json_t *condition = dc_json_condition(export, "Unambiguous");
     const char *ns = dc_namespace(export), *name = dc_name(export);
     uint64_t bytes = 0;
 
@@ -252,8 +251,7 @@ static void measure_schedules(void *context)
     dc_family_clear(c->last_copy_bytes);
     dc_family_clear(c->unreadable);
     json_array_foreach (all, i, export) {
-        const json_t *ready =
-            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+        const json_t *ready = dc_json_condition(export, "Ready");
 
         if (dc_json_is_deleting(export) || !dc_ex_expects_schedule(export))
             continue;

@@ -75,8 +75,7 @@ void dc_ex_set_ready(struct dc_outcome *out, const struct dc_view *v, const json
                      bool is, enum dc_kube_event_type type, const char *reason,
                      const char *message)
 {
-    const json_t *before =
-        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+    const json_t *before = dc_json_condition(export, "Ready");
 
     dc_set_condition(out, v, export, "Ready", is, reason, message);
     if (!dc_json_text_is(before, "reason", reason))

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/certs/certs.h"
@@ -58,13 +59,8 @@ static bool is_text(const json_t *value, const char *text)
 
 static bool is_never_written(const json_t *volume)
 {
-    const json_t *option;
-    size_t i;
-
-    json_array_foreach (dc_json_at(volume, "spec.mountOptions"), i, option)
-        if (is_text(option, "ro"))
-            return true;
-    return is_text(json_array_get(dc_json_at(volume, "spec.accessModes"), 0), "ReadOnlyMany");
+    return dc_json_strings_contain(dc_json_at(volume, "spec.mountOptions"), "ro") ||
+           is_text(json_array_get(dc_json_at(volume, "spec.accessModes"), 0), "ReadOnlyMany");
 }
 
 void dc_describe_reader_source(const struct dc_reader_report *reader, const json_t *volume,

@@ -97,7 +97,7 @@ static void plan_schedule(struct scene *s)
                                 .locked = dc_json_str(s->objects, "locked"),
                                 .locked_until_s = 7200};
     struct dc_ex_schedule_plan p = {0};
-    char long_name[DC_EX_SCHEDULE_TEXT] = "";
+    char long_name[DC_CONDITION_MESSAGE_SIZE] = "";
 
     while (!dc_json_text_is(s->objects, "child", children[o.child]))
         o.child++;
@@ -106,19 +106,19 @@ static void plan_schedule(struct scene *s)
     if (dc_json_bool(s->objects, "long_name"))
         o.locked = memset(long_name, 'x', sizeof long_name - 1);
     dc_ex_plan_schedule(&o, &p);
-    assert_non_null(memchr(p.message, 0, sizeof p.message));
+    assert_non_null(memchr(p.condition.message, 0, sizeof p.condition.message));
     if (p.action != DC_EX_SCHEDULE_NO_ACTION || !o.failure[0])
         assert_int_equal(p.needs_url, p.action == DC_EX_SCHEDULE_CREDENTIALS ||
                                           p.action == DC_EX_SCHEDULE_RESERVE);
-    scene_add(s, true, "%s %s", actions[p.action], p.reason);
-    scene_add(s, p.is_good, "good");
+    scene_add(s, true, "%s %s", actions[p.action], p.condition.reason);
+    scene_add(s, p.condition.is, "good");
     scene_add(s, dc_ex_may_delete_backups(&o, dc_json_bool(s->objects, "recovering")), "prune");
     scene_add(s, p.storing[0], "storing=%s", p.storing);
     scene_add(s, p.wake_s != o.deadline_s + 1, "wake=%lld",
               p.wake_s == INT64_MAX ? -1 : (long long)p.wake_s);
-    scene_add(s, strstr(p.message, "lock expires at 1970-01-01T02:00:00Z"), "locked");
-    scene_add(s, !strstr(p.message, dc_json_text_or_empty(s->objects, "says")), "%s",
-              p.message);
+    scene_add(s, strstr(p.condition.message, "lock expires at 1970-01-01T02:00:00Z"), "locked");
+    scene_add(s, !strstr(p.condition.message, dc_json_text_or_empty(s->objects, "says")), "%s",
+              p.condition.message);
 }
 
 #define IDLE  "child=none url=fresh last=a has_backup=true deadline_s=7200"

@@ -38,9 +38,11 @@ static void check(const char *what, const struct dc_ex_scheduled *o,
     struct dc_ex_schedule_plan p;
 
     dc_ex_plan_schedule(o, &p);
-    if (p.action != action || p.is_good != is_good || strcmp(p.reason, reason) != 0)
-        fail_msg("%s: action %d, good %d, %s", what, (int)p.action, p.is_good, p.reason);
-    assert_true(p.message[0]);
+    if (p.action != action || p.condition.is != is_good ||
+        strcmp(p.condition.reason, reason) != 0)
+        fail_msg("%s: action %d, good %d, %s", what, (int)p.action, p.condition.is,
+                 p.condition.reason);
+    assert_true(p.condition.message[0]);
     assert_true(p.wake_s > o->now_s);
 }
 

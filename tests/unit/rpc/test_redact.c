@@ -37,13 +37,13 @@ static void csi_secrets_are_hidden(void **state)
     Csi__V1__NodeStageVolumeRequest__SecretsEntry *secrets[] = {&secret};
 
     (void)state;
-    req.volume_id = (char *)(uintptr_t) "vol \"1\"";
+    req.volume_id = (char *)(uintptr_t) "vol \"1\"\n\302\233";
     secret.key = (char *)(uintptr_t) "user-key";
     secret.value = (char *)(uintptr_t) "hunter2";
     req.secrets = secrets;
     req.n_secrets = 1;
     char *text = text_of(&req.base);
-    assert_string_equal(text, "{volume_id:\"vol \\x221\\x22\",secrets:<hidden>}");
+    assert_string_equal(text, "{volume_id:\"vol \\x221\\x22\\n\\u009b\",secrets:<hidden>}");
     free(text);
 }
 

@@ -62,8 +62,7 @@ static const char *check_imports(struct dc_view *v, const json_t *export, char r
 void dc_ex_report_ambiguity(struct dc_view *v, const json_t *export, const char *in_bucket,
                             struct dc_outcome *out)
 {
-    const json_t *before =
-        dc_json_find(dc_json_at(export, "status.conditions"), "type", CONDITION);
+    const json_t *before = dc_json_condition(export, CONDITION);
     char buffer[TEXT_SIZE] = "restores select the latest backup of this export";
 
     if (!dc_json_str(export, "status.lastBackupTime"))

@@ -54,8 +54,8 @@ static void copy_drill_result(json_t *entry, const Decant__V1alpha1__Backup *b)
         return;
     if (own_s < b->drill_time || b->suspect)
         set_field(entry, "suspect", b->suspect ? json_true() : NULL);
-    set_field(entry, "drillTime", dc_ex_format_time(b->drill_time));
-    set_field(entry, "restoreTime", dc_ex_format_time(b->restore_time));
+    set_field(entry, "drillTime", dc_time_to_json(b->drill_time));
+    set_field(entry, "restoreTime", dc_time_to_json(b->restore_time));
     set_field(entry, "damage", build_printable_string(b->damage));
 }
 
@@ -68,7 +68,7 @@ static json_t *begin_entry(const json_t *export, const Decant__V1alpha1__Backup 
     return json_pack("{so so sI so*}", "name", build_printable_string(b->name), "manifests",
                      dc_recovery_join_url(url, object), "storedBytes",
                      (json_int_t)b->stored_bytes, "completionTime",
-                     dc_ex_format_time(b->completion_time));
+                     dc_time_to_json(b->completion_time));
 }
 
 static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, json_t *list)
@@ -227,15 +227,10 @@ static const char *describe_backup_problem(const json_t *export, const json_t *s
     return "BackupUnreadable";
 }
 
-static const json_t *find_condition(const json_t *export, const char *type)
-{
-    return dc_json_find(dc_json_at(export, "status.conditions"), "type", type);
-}
-
 static void set_intact_condition(const struct dc_view *v, const json_t *export,
                                  const struct dc_ex_sync *y, struct dc_outcome *out)
 {
-    const json_t *before = find_condition(export, "Intact");
+    const json_t *before = dc_json_condition(export, "Intact");
     char text[TEXT_SIZE] = "the bucket contains all objects of the backups that are kept";
     const char *reason = describe_backup_problem(export, out->status, text);
 
@@ -298,7 +293,7 @@ static void report_holds(const struct dc_view *v, const json_t *export, const js
     for (size_t i = 0; i < json_array_size(holds) && !problem; i++)
         problem = describe_hold(list, json_string_value(json_array_get(holds, i)), text);
     dc_set_condition(out, v, export, "Held", !problem, problem ? problem : "Held", text);
-    if (!dc_json_text_is(find_condition(export, "Held"), "message", text) &&
+    if (!dc_json_text_is(dc_json_condition(export, "Held"), "message", text) &&
         !(problem && strcmp(problem, "Marking") == 0))
         dc_add_event(out, problem ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
                      problem ? problem : "Held", "%s", text);

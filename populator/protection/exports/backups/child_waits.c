@@ -7,7 +7,7 @@
 
 static const json_t *get_ready_condition(const json_t *child)
 {
-    return dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
+    return dc_json_condition(child, "Ready");
 }
 
 static bool is_queued_normally(const json_t *child)

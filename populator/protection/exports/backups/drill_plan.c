@@ -106,7 +106,7 @@ static void begin_backup(struct dc_ex_drill *d, const char *name, int64_t older)
     put_field(d, d->status, "id",
               json_integer(DC_MAX(now_s, dc_json_int(d->status, "id") + 1)));
     put_field(d, d->status, "running",
-              json_pack("{ss so si sI}", "backup", name, "startTime", dc_ex_format_time(now_s),
+              json_pack("{ss so si sI}", "backup", name, "startTime", dc_time_to_json(now_s),
                         "volume", 0, "older", (json_int_t)older));
 }
 
@@ -119,14 +119,14 @@ static void end_drill(struct dc_ex_drill *d, const char *failure)
     (void)json_object_del(d->status, "running");
     if (!failure) {
         (void)json_object_del(d->status, "failure");
-        put_field(d, d->status, "completionTime", dc_ex_format_time(now_s));
+        put_field(d, d->status, "completionTime", dc_time_to_json(now_s));
         return;
     }
     put_field(
         d, d->status, "failure",
         json_pack("{ss sI so}", "message", failure, "count", (json_int_t)failures + 1,
                   "retryTime",
-                  dc_ex_format_time(now_s + (RETRY_S << DC_MIN(failures, RETRY_DOUBLINGS)))));
+                  dc_time_to_json(now_s + (RETRY_S << DC_MIN(failures, RETRY_DOUBLINGS)))));
 }
 
 static void test_next_older_backup(struct dc_ex_drill *d)
@@ -204,9 +204,7 @@ static void abandon_drill(struct dc_ex_drill *d, const char *why, struct dc_outc
 /* Returns true if the backup in progress has this reason in its Ready condition. */
 static bool has_waiting_backup(const struct dc_ex_drill *d, const char *reason)
 {
-    return dc_json_text_is(
-        dc_json_find(dc_json_at(d->child, "status.conditions"), "type", "Ready"), "reason",
-        reason);
+    return dc_json_text_is(dc_json_condition(d->child, "Ready"), "reason", reason);
 }
 
 static bool is_backup_stuck(const struct dc_ex_drill *d)
@@ -241,8 +239,7 @@ static const char *find_blocker(const struct dc_ex_drill *d)
 static void fail_with_timeout(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     const char *why = find_blocker(d);
-    const json_t *told =
-        dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
+    const json_t *told = dc_json_condition(d->export, CONDITION);
     char text[MESSAGE_SIZE];
 
     /*
@@ -276,7 +273,7 @@ static void record_progress(struct dc_ex_drill *d)
         d->volume.state == DC_EX_DRILL_FILLED ? dc_ex_now(d->view) : d->volume.progress_s;
 
     if (!has_user_timeout(d) && progress_s >= get_timeout_start(d) + PROGRESS_STEP_S)
-        put_field(d, get_running_drill(d), "progressTime", dc_ex_format_time(progress_s));
+        put_field(d, get_running_drill(d), "progressTime", dc_time_to_json(progress_s));
 }
 
 /*
@@ -390,7 +387,7 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
                   dc_json_at(d->export, "status.timeZone"));
 
     d->status = before ? json_deep_copy(before)
-                       : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
+                       : json_pack("{so}", "enabledTime", dc_time_to_json(now_s));
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
     d->incomplete |= !timed || d->invalid.kind == DC_NO_MEMORY;
     if (get_running_drill(d)) {
@@ -398,14 +395,14 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
     } else if (find_due_time(d) <= now_s) {
         const json_t *latest = json_array_get(d->list, json_array_size(d->list) - 1);
 
-        put_field(d, d->status, "startTime", dc_ex_format_time(now_s));
+        put_field(d, d->status, "startTime", dc_time_to_json(now_s));
         (void)json_object_del(d->status, "differences");
         if (has_new_request(d))
             put_field(d, d->status, "request", json_incref(json_object_get(spec, "request")));
         begin_backup(d, dc_json_text_or_empty(latest, "name"), 0);
     }
     d->due_s = find_due_time(d);
-    put_field(d, d->status, "deadline", dc_ex_format_time(find_deadline(d)));
+    put_field(d, d->status, "deadline", dc_time_to_json(find_deadline(d)));
 }
 
 enum dc_ex_drill_step dc_ex_drill_choose_step(const struct dc_ex_drill *d)
@@ -490,8 +487,7 @@ static const char *describe_progress(const struct dc_ex_drill *d, char ret[MESSA
 
 static void set_condition(const struct dc_ex_drill *d, struct dc_outcome *out)
 {
-    const json_t *before =
-        dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
+    const json_t *before = dc_json_condition(d->export, CONDITION);
     char message[MESSAGE_SIZE];
     const char *problem = describe_problem(d, out->status, message);
     const char *reason = problem ? problem : describe_progress(d, message);
@@ -511,7 +507,7 @@ void dc_ex_drill_report(const struct dc_ex_drill *d, struct dc_outcome *out)
 {
     if (d->restored_s > 0)
         out->incomplete |=
-            !dc_json_put(out->status, "lastRestoreTime", dc_ex_format_time(d->restored_s));
+            !dc_json_put(out->status, "lastRestoreTime", dc_time_to_json(d->restored_s));
     if (!d->status)
         return;
     out->incomplete |= json_object_set(out->status, "drill", d->status) != 0;

@@ -156,14 +156,14 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
      * back.
      */
     if (!dc_json_put(entry, "drillTime",
-                     dc_ex_format_time(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
+                     dc_time_to_json(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
         return false;
     if (verdict == DC_EX_UNDECIDED)
         return true;
     (void)json_object_del(entry, "suspect");
     if (verdict == DC_EX_RESTORED) {
         (void)json_object_del(entry, "damage");
-        return dc_json_put(entry, "restoreTime", dc_ex_format_time(now_s));
+        return dc_json_put(entry, "restoreTime", dc_time_to_json(now_s));
     }
     const bool is_known = json_object_get(entry, "damage") != NULL;
     return dc_json_put(entry, "damage", json_string(why)) &&

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/text/text.h"
-#include "runtime/schedule/schedule.h"
 #include "runtime/storage/claim_data.h"
 
 static bool has_drill_name(const json_t *export, const json_t *object)
@@ -71,9 +70,8 @@ static void observe_fill(struct dc_view *v, const json_t *import, const json_t *
     const json_t *population =
         dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(claim), dc_name(claim));
     const json_t *error = dc_json_at(population, "status.error");
-    const char *message = dc_json_text_or_empty(
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
-        "message");
+    const char *message =
+        dc_json_text_or_empty(dc_json_condition(population, "Populated"), "message");
 
     ret->state = DC_EX_DRILL_FILLING;
     if (!dc_is_owned_by(population, claim))

@@ -7,7 +7,6 @@
 
 #include "exports/bucket_layout.h"
 #include "exports/export/object_lock.h"
-#include "runtime/schedule/schedule.h"
 
 int64_t dc_ex_find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)
 {
@@ -51,7 +50,7 @@ bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
     if (dc_ex_lock_duration(export) == 0)
         return true;
     if (done && dc_time_s(done, "lockedUntil") < r->done.until_s &&
-        !dc_json_put(done, "lockedUntil", dc_ex_format_time(r->done.until_s)))
+        !dc_json_put(done, "lockedUntil", dc_time_to_json(r->done.until_s)))
         return false;
     r->due.until_s = dc_ex_find_quarter_end(v, export, 1);
     (void)snprintf(r->due.name, sizeof r->due.name, "%s",

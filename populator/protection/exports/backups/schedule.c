@@ -84,8 +84,7 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
     const char *name = dc_ex_source_name(export);
     const json_t *schedule =
         dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export), name);
-    const json_t *is =
-        dc_json_find(dc_json_at(schedule, "status.conditions"), "type", "Scheduled");
+    const json_t *is = dc_json_condition(schedule, "Scheduled");
 
     o->problem = "";
     o->problem_text = text;
@@ -154,7 +153,7 @@ static void record_child_progress(struct scheduled_export_state *s, const json_t
 static void observe_child(struct dc_view *v, const json_t *export, const json_t *child,
                           struct dc_ex_scheduled *o)
 {
-    const json_t *ready = dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(child, "Ready");
 
     o->storing =
         child ? dc_ex_source_name(child) : dc_json_text_or_empty(export, "status.storing.name");
@@ -323,8 +322,8 @@ static json_t *begin_status(const json_t *export, const json_t *schedule, const 
         return NULL;
     json_t *status = json_pack(
         "{ss sO so* so ss* ss* ss*}", "phase", "Scheduled", "snapshots", list, "lastBackupTime",
-        dc_ex_format_time(dc_ex_last_backup(export, list)), "backupDeadline",
-        dc_ex_format_time(dc_ex_deadline(export, list, schedule)), "timeZone",
+        dc_time_to_json(dc_ex_last_backup(export, list)), "backupDeadline",
+        dc_time_to_json(dc_ex_deadline(export, list, schedule)), "timeZone",
         find_time_zone(export, schedule), "urlOwner",
         s->url != DC_EX_URL_UNKNOWN || dc_ex_has_owned_url(export) ? dc_uid(export) : NULL,
         "replacedOwner",
@@ -337,7 +336,7 @@ static void report_plan(const struct dc_view *v, const json_t *export, const jso
                         bool gives_up, const struct dc_ex_schedule_plan *plan,
                         struct dc_outcome *out)
 {
-    const bool usual = strcmp(plan->reason, DC_EX_ON_SCHEDULE) == 0;
+    const bool usual = strcmp(plan->condition.reason, DC_EX_ON_SCHEDULE) == 0;
 
     out->incomplete |=
         json_object_update_new(out->status,
@@ -346,8 +345,9 @@ static void report_plan(const struct dc_view *v, const json_t *export, const jso
                                          "givenUp",
                                          dc_json_at(export, gives_up ? "status.storing.schedule"
                                                                      : "status.givenUp"))) != 0;
-    dc_ex_set_ready(out, v, export, plan->is_good, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
-                    plan->reason, plan->message);
+    dc_ex_set_ready(out, v, export, plan->condition.is,
+                    usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING, plan->condition.reason,
+                    plan->condition.message);
 }
 
 /*
@@ -360,11 +360,10 @@ static bool waits_for_crd(const struct dc_view *v, const json_t *export,
     if (dc_json_str(export, "status.backupDeadline"))
         return false;
     if (dc_is_overdue(out, v, "its status", CRD_MS) && !v->last_error) {
-        plan->is_good = false;
-        plan->reason = "Unsupported";
-        (void)snprintf(plan->message, sizeof plan->message,
-                       "the CRD of VolumeExports is older than the controller, so nothing is "
-                       "stored. An administrator has to apply deploy/crds");
+        dc_plan_condition(
+            &plan->condition, false, "Unsupported",
+            "the CRD of VolumeExports is older than the controller, so nothing is "
+            "stored. An administrator has to apply deploy/crds");
         dc_wake_in(out, CRD_RETRY_MS);
     }
     return true;

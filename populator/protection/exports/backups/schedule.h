@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "base/text/json.h"
+#include "runtime/planned_condition.h"
 
 #define DC_EX_SCHEDULE_TEXT 1000
 /*
@@ -99,9 +100,7 @@ struct dc_ex_schedule_plan {
     int64_t wake_s;                    /* When to reconcile again if there is no action. */
     const char *storing;               /* The name for status.storing (borrowed), or "". */
     bool needs_url;                    /* Nothing can be stored until the URL is reserved. */
-    bool is_good;
-    const char *reason; /* Static, or borrowed from the observation. */
-    char message[DC_EX_SCHEDULE_TEXT];
+    struct dc_planned_condition condition; /* The Ready condition. */
 };
 
 void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret);

@@ -2,7 +2,6 @@
 /* exports/backups/schedule_plan.c - decides when backups are stored, and may be deleted. */
 #include "exports/backups/schedule.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +21,7 @@
 enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
                                       bool source_exists)
 {
-    const json_t *ready = dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(child, "Ready");
 
     if (!child)
         return DC_EX_CHILD_NONE;
@@ -66,49 +65,37 @@ bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recoverin
 
 /* --- The plan --- */
 
-__attribute__((format(printf, 4, 5))) static void set_condition(struct dc_ex_schedule_plan *p,
-                                                                bool is, const char *reason,
-                                                                const char *fmt, ...)
-{
-    va_list args;
-
-    p->is_good = is;
-    p->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
-    va_end(args);
-}
-
 static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
 {
     char deadline[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(o->deadline_s * 1000, false, deadline);
     if (o->child == DC_EX_CHILD_NONE)
-        set_condition(
-            p, false, "Overdue",
+        dc_plan_condition(
+            &p->condition, false, "Overdue",
             "a complete backup was due by %s, and the schedule has taken no snapshot for "
             "it: check the schedule with kubectl describe workloadsnapshots",
             deadline);
     else if (o->child_waits)
-        set_condition(p, false, "Overdue",
-                      "a complete backup was due by %s, and snapshot %s is waiting: %s",
-                      deadline, o->storing, o->message);
+        dc_plan_condition(&p->condition, false, "Overdue",
+                          "a complete backup was due by %s, and snapshot %s is waiting: %s",
+                          deadline, o->storing, o->message);
     else
-        set_condition(p, false, "Overdue",
-                      "a complete backup was due by %s, and snapshot %s is still being stored: "
-                      "kubectl get volumeexports shows the progress",
-                      deadline, o->storing);
+        dc_plan_condition(
+            &p->condition, false, "Overdue",
+            "a complete backup was due by %s, and snapshot %s is still being stored: "
+            "kubectl get volumeexports shows the progress",
+            deadline, o->storing);
 }
 
 static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
 {
-    const size_t len = strlen(p->message);
+    const size_t len = strlen(p->condition.message);
     char until[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(o->locked_until_s * 1000, false, until);
-    if (strcmp(p->reason, DC_EX_ON_SCHEDULE) == 0)
-        (void)snprintf(p->message + len, sizeof p->message - len,
+    if (strcmp(p->condition.reason, DC_EX_ON_SCHEDULE) == 0)
+        (void)snprintf(p->condition.message + len, sizeof p->condition.message - len,
                        "; %s is deleted when its lock expires at %s", o->locked, until);
 }
 
@@ -116,35 +103,38 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
                             struct dc_ex_schedule_plan *p)
 {
     if (failed)
-        set_condition(p, false, o->failure, "%s", o->failure_text);
+        dc_plan_condition(&p->condition, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
-        set_condition(p, false, DC_EX_DIRECTORY_TAKEN,
-                      "snapshot %s is skipped, and the next one is tried. This concerns only "
-                      "the prefix with that snapshot's name: %s",
-                      o->storing, o->message);
+        dc_plan_condition(
+            &p->condition, false, DC_EX_DIRECTORY_TAKEN,
+            "snapshot %s is skipped, and the next one is tried. This concerns only "
+            "the prefix with that snapshot's name: %s",
+            o->storing, o->message);
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
-        set_condition(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
-                      o->message);
+        dc_plan_condition(&p->condition, false, "Waiting", "snapshot %s is not stored yet: %s",
+                          o->storing, o->message);
     else if (o->missing[0] && !o->problem[0])
-        set_condition(p, false, "Incomplete",
-                      "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
-                      "WorkloadSnapshot. Earlier backups with the PVC are kept",
-                      o->last, o->missing);
+        dc_plan_condition(
+            &p->condition, false, "Incomplete",
+            "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
+            "WorkloadSnapshot. Earlier backups with the PVC are kept",
+            o->last, o->missing);
     else if (o->problem[0])
-        set_condition(p, false, o->problem, "%s", o->problem_text);
+        dc_plan_condition(&p->condition, false, o->problem, "%s", o->problem_text);
     else if (o->now_s > o->deadline_s)
         describe_lateness(o, p);
     else if (o->child_waits)
-        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is waiting: %s",
-                      o->storing, o->message);
+        dc_plan_condition(&p->condition, o->has_backup, DC_EX_ON_SCHEDULE,
+                          "snapshot %s is waiting: %s", o->storing, o->message);
     else if (o->child == DC_EX_CHILD_WORKS)
-        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is being stored",
-                      o->storing);
+        dc_plan_condition(&p->condition, o->has_backup, DC_EX_ON_SCHEDULE,
+                          "snapshot %s is being stored", o->storing);
     else if (o->last[0])
-        set_condition(p, o->has_backup, DC_EX_ON_SCHEDULE,
-                      "the latest snapshot in the bucket is %s", o->last);
+        dc_plan_condition(&p->condition, o->has_backup, DC_EX_ON_SCHEDULE,
+                          "the latest snapshot in the bucket is %s", o->last);
     else
-        set_condition(p, false, DC_EX_ON_SCHEDULE, "no snapshot is in the bucket yet");
+        dc_plan_condition(&p->condition, false, DC_EX_ON_SCHEDULE,
+                          "no snapshot is in the bucket yet");
 }
 
 /* Returns the time at which a child without progress may be abandoned. */
@@ -188,8 +178,8 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
     *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
     if (o->child == DC_EX_CHILD_UNKNOWN) {
         ret->storing = o->storing;
-        set_condition(ret, false, "Waiting",
-                      "the state of the current backup is not known yet");
+        dc_plan_condition(&ret->condition, false, "Waiting",
+                          "the state of the current backup is not known yet");
         return;
     }
     /* Keep status.storing, because a newly created child may not be in the cache yet. */

@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "base/text/base64.h"
+#include "base/text/hex.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
 #include "exports/bucket_layout.h"
@@ -221,8 +222,7 @@ static json_t *make_secret(const json_t *export, const char *name)
 
     if (getrandom(bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes)
         return NULL;
-    for (size_t i = 0; i < sizeof bytes; i++)
-        (void)snprintf(token + 2 * i, 3, "%02x", bytes[i]);
+    (void)dc_hex_encode(bytes, sizeof bytes, token);
     json_t *labels = json_pack("{ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER);
     json_t *made = json_pack("{ss ss so ss s{ss}}", "apiVersion", "v1", "kind", "Secret",
                              "metadata", dc_ex_owned_metadata(export, name, labels), "type",

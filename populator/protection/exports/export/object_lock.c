@@ -11,16 +11,14 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "runtime/schedule/schedule.h"
+#include "base/time/duration.h"
 
 int64_t dc_ex_lock_duration(const json_t *export)
 {
-    char *unit;
-    /* The CRD has validated the format, such as "30d". */
-    const int64_t n = strtoll(
-        dc_json_text_or_empty(export, "spec.destination.s3.objectLock.duration"), &unit, 10);
+    const char *text = dc_json_text_or_empty(export, "spec.destination.s3.objectLock.duration");
+    uint64_t duration_s;
 
-    return n * (*unit == 'd' ? 86400 : 3600);
+    return dc_duration_parse(text, &duration_s) ? (int64_t)duration_s : 0;
 }
 
 int64_t dc_ex_locked_until(const json_t *export)

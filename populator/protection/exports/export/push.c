@@ -87,7 +87,7 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
                      positive_integer_or_null(verified), "digest",
                      stored_s > 0 && m->digest[0] ? m->digest : NULL, "version",
                      stored_s > 0 && m->transfer.version[0] ? m->transfer.version : NULL,
-                     "completionTime", dc_ex_format_time(stored_s));
+                     "completionTime", dc_time_to_json(stored_s));
 }
 
 static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
@@ -182,7 +182,7 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
                      volumes, "missingVolumes", list_missing_pvcs(before, x->snapshot),
                      "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
-                     "completionTime", dc_ex_format_time(complete_s), "objectsLeftOut",
+                     "completionTime", dc_time_to_json(complete_s), "objectsLeftOut",
                      complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL,
                      "losses", dc_losses_to_json(complete_s > 0 ? p->losses : 0));
 }
@@ -213,8 +213,7 @@ void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing 
                                   : describe_transfer(x->volumes, dc_ex_transfer(x->object, 0));
 
     if (dc_json_str(push, "completionTime") && dc_ex_locked_until(x->object) > 0)
-        (void)dc_json_put(push, "lockedUntil",
-                          dc_ex_format_time(dc_ex_locked_until(x->object)));
+        (void)dc_json_put(push, "lockedUntil", dc_time_to_json(dc_ex_locked_until(x->object)));
     dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
     if (!p->is_workload)
         report_volume_losses(x->object, out->status);

@@ -218,7 +218,7 @@ void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
     dc_autojson json_t *contents = make_contents(x), *members = own;
     dc_autojson json_t *status = json_pack(
         "{ss so* so so* sO* sO*}", "phase", phases[plan->phase], "ttlExpirationTime",
-        dc_ex_format_time(expires_s == DC_EX_NEVER ? 0 : expires_s), "servers", make_servers(x),
+        dc_time_to_json(expires_s == DC_EX_NEVER ? 0 : expires_s), "servers", make_servers(x),
         "definitions", make_definitions(x, plan->phase == DC_EX_READY), "sourceUID",
         get_source_uid(x), "contents", json_array_size(contents) > 0 ? contents : NULL);
 

@@ -44,8 +44,7 @@ static bool can_export(const json_t *export, const json_t *snapshot,
                        struct dc_ex_volume *volume)
 {
     const char *uid = dc_json_str(export, "status.sourceUID");
-    const json_t *ready =
-        dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+    const json_t *ready = dc_json_condition(snapshot, "Ready");
 
     if (!snapshot)
         return record_obstacle(volume, "SourceNotFound",
@@ -159,9 +158,8 @@ void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
     const json_t *population = find_population(v, volume->claim);
     const int64_t progress_s = DC_MAX(dc_time_s(volume->claim, "metadata.creationTimestamp"),
                                       dc_time_s(population, "status.lastProgressTime"));
-    const char *message = dc_json_text_or_empty(
-        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
-        "message");
+    const char *message =
+        dc_json_text_or_empty(dc_json_condition(population, "Populated"), "message");
 
     volume->observed.copy_is_late = dc_ex_now(v) - progress_s > STALL_S;
     volume->observed.copy_has_failed = dc_json_text_is(population, "status.phase", "Failed");
