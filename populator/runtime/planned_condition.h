@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/planned_condition.h - the condition that a plan decides on, before it becomes JSON. */
+/* runtime/planned_condition.h - a condition as a plan decides it, before it becomes JSON. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,8 +17,8 @@ __attribute__((format(printf, 4, 5))) void dc_plan_condition(struct dc_planned_c
                                                              const char *fmt, ...);
 
 /*
- * dc_set_reason(p, reason, fmt, ...) sets p->reason and formats the array p->message, for a plan
- * or a refusal whose outcome is not a boolean. It evaluates p more than once.
+ * dc_set_reason(p, reason, fmt, ...) sets p->reason and formats the array p->message, for a
+ * plan or a refusal whose outcome is not a boolean. It evaluates p more than once.
  */
 #define dc_set_reason(p, ...) \
     dc_format_reason(&(p)->reason, (p)->message, sizeof((p)->message), __VA_ARGS__)

@@ -9,8 +9,8 @@
 #define ENTRY_PATH_SHOW 200 /* Buffer size for a path in a message. */
 
 /*
- * Formats a path for messages: "" becomes ".", unprintable characters are escaped, and long paths
- * end in "...". Returns ret.
+ * Formats a path for messages: "" becomes ".", unprintable characters are escaped, and long
+ * paths end in "...". Returns ret.
  */
 const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW]);
 

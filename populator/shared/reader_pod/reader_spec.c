@@ -15,13 +15,11 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "runtime/sidecars.h"
+#include "shared/worker_pod/mount_paths.h"
 #include "shared/worker_pod/worker_pod.h"
 
-#define TLS_VOLUME   "decant-tls"
-#define TLS_DIR      "/etc/decant/tls"
-#define SOURCE_BLOCK "/dev/decant-source"
-#define SOURCE_PATH  "/source"
-#define REQUIRED     "requiredDuringSchedulingIgnoredDuringExecution"
+#define TLS_VOLUME "decant-tls"
+#define REQUIRED   "requiredDuringSchedulingIgnoredDuringExecution"
 
 /* Copies a member if `from` has it. Returns false if out of memory. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -54,12 +52,13 @@ static json_t *make_container(const struct dc_reader_spec *spec)
     dc_autojson json_t *container = json_pack(
         "{ss s[s] s[sos+o] s[{ss si}] s[{ss ss sb} {ss ss}] s{sb sb s{s[s] so*}}}", "name",
         DC_READER_APP, "command", "decant-node", "args", "--reader",
-        json_sprintf("--listen=0.0.0.0:%d", DC_READER_PORT), "--tls-dir=", TLS_DIR,
+        json_sprintf("--listen=0.0.0.0:%d", DC_READER_PORT), "--tls-dir=", DC_POD_TLS_DIR,
         json_sprintf("--fill=%s", spec->request->transfer_id), "ports", "name", "fills",
         "containerPort", DC_READER_PORT, "volumeMounts", "name", TLS_VOLUME, "mountPath",
-        TLS_DIR, "readOnly", true, "name", "decant-tmp", "mountPath", "/tmp", "securityContext",
-        "allowPrivilegeEscalation", false, "readOnlyRootFilesystem", true, "capabilities",
-        "drop", "ALL", "add", reads_files ? json_pack("[s]", "DAC_OVERRIDE") : NULL);
+        DC_POD_TLS_DIR, "readOnly", true, "name", "decant-tmp", "mountPath", "/tmp",
+        "securityContext", "allowPrivilegeEscalation", false, "readOnlyRootFilesystem", true,
+        "capabilities", "drop", "ALL", "add",
+        reads_files ? json_pack("[s]", "DAC_OVERRIDE") : NULL);
 
     if (!container || !copy_member(container, worker, "image") ||
         !copy_member(container, worker, "imagePullPolicy") ||
@@ -72,14 +71,15 @@ static json_t *make_container(const struct dc_reader_spec *spec)
 static bool mount_source(json_t *container, const json_t *claim)
 {
     if (is_block(claim))
-        return dc_json_append(container, "args", json_string("--volume=" SOURCE_BLOCK)) &&
+        return dc_json_append(container, "args",
+                              json_string("--volume=" DC_POD_SOURCE_BLOCK)) &&
                dc_json_append(container, "volumeDevices",
                               json_pack("{ss ss}", "name", DC_WORKER_SOURCE_VOLUME,
-                                        "devicePath", SOURCE_BLOCK));
-    return dc_json_append(container, "args", json_string("--volume=" SOURCE_PATH)) &&
+                                        "devicePath", DC_POD_SOURCE_BLOCK));
+    return dc_json_append(container, "args", json_string("--volume=" DC_POD_SOURCE_PATH)) &&
            dc_json_append(container, "volumeMounts",
                           json_pack("{ss ss sb}", "name", DC_WORKER_SOURCE_VOLUME, "mountPath",
-                                    SOURCE_PATH, "readOnly", true));
+                                    DC_POD_SOURCE_PATH, "readOnly", true));
 }
 
 /* --- The pod --- */

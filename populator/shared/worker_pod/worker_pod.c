@@ -26,13 +26,10 @@
 #include "runtime/process/runtime.h"
 #include "runtime/sidecars.h"
 #include "shared/volumes/clone_source_pvc.h"
+#include "shared/worker_pod/mount_paths.h"
 
-#define TLS_DIR     "/etc/decant/tls"
 #define BLOCK_PATH  "/dev/decant-volume"
 #define VOLUME_PATH "/volume"
-/* Where a clone's source volume appears in the container. */
-#define SOURCE_BLOCK "/dev/decant-source"
-#define SOURCE_PATH  "/source"
 /* A worker for several PVCs has its volumes here, each named by its temporary PVC's UID. */
 #define BLOCKS_PATH  "/dev/decant-volumes"
 #define VOLUMES_PATH "/volumes"
@@ -258,7 +255,7 @@ static bool add_claim(json_t *pod, json_t *container, const char *volume, const 
     json_t *use = device
                       ? json_pack("{ss ss}", "name", volume, "devicePath", device)
                       : json_pack("{ss ss so*}", "name", volume, "mountPath", path, "readOnly",
-                                  strcmp(path, SOURCE_PATH) == 0 ? json_true() : NULL);
+                                  strcmp(path, DC_POD_SOURCE_PATH) == 0 ? json_true() : NULL);
 
     return dc_json_append(container, device ? "volumeDevices" : "volumeMounts", use) &&
            dc_json_append(pod, "volumes",
@@ -310,7 +307,7 @@ static bool add_shared_volumes(json_t *pod, json_t *container,
 static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
     bool reads = spec->source_pv && (spec->serves_source || !spec->two_pods);
-    const char *device = reads && is_block(spec->source_pv) ? SOURCE_BLOCK : NULL;
+    const char *device = reads && is_block(spec->source_pv) ? DC_POD_SOURCE_BLOCK : NULL;
     char source[DC_SHARED_SNAPSHOT_NAME_SIZE];
     const char *claim = spec->source_claim;
 
@@ -328,8 +325,8 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
     return dc_json_append(container, "args",
                           json_sprintf("--%s=%s",
                                        spec->serves_source ? "volume" : "source-volume",
-                                       device ? device : SOURCE_PATH)) &&
-           add_claim(pod, container, DC_WORKER_SOURCE_VOLUME, claim, device, SOURCE_PATH,
+                                       device ? device : DC_POD_SOURCE_PATH)) &&
+           add_claim(pod, container, DC_WORKER_SOURCE_VOLUME, claim, device, DC_POD_SOURCE_PATH,
                      !device && !has_writable_source(spec));
 }
 
@@ -340,8 +337,8 @@ static bool add_tls(json_t *pod, json_t *container, const char *secret)
                        dc_json_int(pod, "securityContext.runAsUser") == 0;
 
     return dc_json_append(container, "volumeMounts",
-                          json_pack("{ss ss sb}", "name", "decant-tls", "mountPath", TLS_DIR,
-                                    "readOnly", 1)) &&
+                          json_pack("{ss ss sb}", "name", "decant-tls", "mountPath",
+                                    DC_POD_TLS_DIR, "readOnly", 1)) &&
            dc_json_append(pod, "volumes",
                           json_pack("{ss s{ss si}}", "name", "decant-tls", "secret",
                                     "secretName", secret, "defaultMode",
@@ -352,7 +349,7 @@ static bool add_shared_args(json_t *container, const char *volumes_option)
 {
     return dc_json_append(container, "args", json_string("--worker")) &&
            dc_json_append(container, "args", json_string(volumes_option)) &&
-           dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
+           dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
 }
 
 static bool add_args(json_t *container, const struct dc_worker_spec *spec)
@@ -370,7 +367,7 @@ static bool add_args(json_t *container, const struct dc_worker_spec *spec)
             dc_json_append(container, "args",
                            json_string(spec->serves_source ? "--lend" : volume))) &&
            dc_json_append(container, "args", json_sprintf("--fill=%s", id)) &&
-           dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
+           dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
 }
 
 static bool copy_label(json_t *to, const json_t *temporary_pvc, const char *key)

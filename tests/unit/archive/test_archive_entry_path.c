@@ -102,7 +102,7 @@ static void paths_are_escaped_and_shortened_for_messages(void **state)
     memset(name, '\n', sizeof name - 1);
     entry_path_show(name, show);
     assert_true(strlen(show) < ENTRY_PATH_SHOW);
-    assert_string_equal(show + strlen(show) - 4, "a...");
+    assert_string_equal(show + strlen(show) - 5, "\\n...");
 }
 
 static void path_splits_into_parent_and_basename(void **state)
