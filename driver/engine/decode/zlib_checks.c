@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/zlib_probe.c - recognises the start of a zlib stream. */
+/* decode/zlib_checks.c - computes CRC-32, and recognises the start of a zlib stream. */
 #include <zlib.h>
 
 #include "base/num.h"
 #include "decode/decode.h"
+
+uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len)
+{
+    return (uint32_t)crc32_z(crc, data, len);
+}
 
 bool dc_decode_is_zlib(const void *head, size_t len)
 {
