@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "unit/node/agent_fixture.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
@@ -283,11 +284,10 @@ static void adopt_released(struct agent_fixture *f)
     protobuf_c_message_free_unpacked(&reply->base, NULL);
 }
 
-static void stores(void **state)
+TEST(stores)
 {
     struct agent_fixture f;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     store_volume(&f, "export-1.0", "files.zst", 0);
@@ -306,14 +306,12 @@ static void stores(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(stores)};
-
     if (argc != 3)
         return 2;
     folder = argv[1];
     slow_folder = argv[2];
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -18,6 +18,7 @@
 #include "decant/cleanup.h"
 #include "exports/export/manifests.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 #include "roundtrip_controller.h"
 #include "shared/source_spec/source_spec.h"
 #include "unit/node/agent_fixture.h"
@@ -96,7 +97,7 @@ static const json_t *report_export(struct exporting *x, json_t *export)
     return status;
 }
 
-static void store(void **state)
+TEST(store)
 {
     dc_autojson json_t *export =
         json_pack("{s{s{ss} so}}", "spec", "source", "kind", "WorkloadSnapshot", "destination",
@@ -105,7 +106,6 @@ static void store(void **state)
     struct dc_err err = {0};
     struct exporting x;
 
-    (void)state;
     begin_export(&x, words[0], request);
     protobuf_c_message_free_unpacked(&request->base, NULL);
     expect_end(&x.f, ID, NULL);
@@ -151,7 +151,7 @@ static void save_file(struct agent_fixture *f, const char *format, const char *p
     assert_int_equal(fclose(file), 0);
 }
 
-static void download(void **state)
+TEST(download)
 {
     dc_autojson json_t *export =
         json_pack("{s{s{ss}}}", "spec", "source", "kind", "WorkloadSnapshot");
@@ -161,7 +161,6 @@ static void download(void **state)
     struct dc_err err = {0};
     struct exporting x;
 
-    (void)state;
     must(dc_sha256_hex(TOKEN, strlen(TOKEN), token + strlen(token), &err), &err);
     serve.version = text("1");
     serve.token_digest = token;
@@ -228,7 +227,7 @@ static void probe_source(struct agent_fixture *f, struct dc_source_message *sour
     protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-static void recover(void **state)
+TEST(recover)
 {
     dc_autojson json_t *import = find_import(words[0], words[2]);
     const json_t *spec = json_object_get(import, "spec");
@@ -236,7 +235,6 @@ static void recover(void **state)
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     start_agent(&f, &r, words[1], false);
     dc_source_message(spec, &login, NULL, &source);
     probe_source(&f, &source);
@@ -255,15 +253,12 @@ static void recover(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(store), cmocka_unit_test(download),
-                                       cmocka_unit_test(recover)};
-
     if (argc < 4)
         return 2;
     words = argv + 2;
     cmocka_set_test_filter(argv[1]);
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

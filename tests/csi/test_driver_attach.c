@@ -4,10 +4,6 @@
  */
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 
 #define SIZE   (64 * DC_MIB)
 #define CHUNK  (1024 * 1024)
@@ -106,7 +101,7 @@ static void detach(struct driver *d, const struct dc_csi_volume *v,
     assert_int_equal(driver_count_loops(d), 0);
 }
 
-static void block_volume_keeps_data_between_attachments(void **state)
+TEST(block_volume_keeps_data_between_attachments)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv-block", .block = true, .access_mode = "ReadWriteOnce"};
@@ -115,7 +110,6 @@ static void block_volume_keeps_data_between_attachments(void **state)
     struct driver d;
     uint64_t bytes;
 
-    (void)state;
     driver_open(&d, "node-a");
     assert_int_equal(driver_create(&d, "a/../b", SIZE, id), 0);
     v.volume_id = id;
@@ -164,7 +158,7 @@ static void discard(const char *path, uint64_t off, uint64_t len)
 }
 
 /* Zeroed ranges read as zeros, and discarding frees disk space. */
-static void zeroes_ranges_and_frees_discarded_space(void **state)
+TEST(zeroes_ranges_and_frees_discarded_space)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv-zero", .block = true, .access_mode = "ReadWriteMany"};
@@ -172,7 +166,6 @@ static void zeroes_ranges_and_frees_discarded_space(void **state)
     char id[DRIVER_ID];
     struct driver d;
 
-    (void)state;
     driver_open(&d, "node-a");
     assert_int_equal(driver_create(&d, "zero", SIZE, id), 0);
     v.volume_id = id;
@@ -226,11 +219,10 @@ static void check_file_system(struct driver *d, const char *fs, uint64_t size)
     assert_int_equal(driver_delete(d, id), 0);
 }
 
-static void file_systems_keep_data_between_attachments(void **state)
+TEST(file_systems_keep_data_between_attachments)
 {
     struct driver d;
 
-    (void)state;
     driver_open(&d, "node-a");
     check_file_system(&d, "ext4", SIZE);
     check_file_system(&d, "xfs", 300 * DC_MIB);
@@ -269,20 +261,18 @@ static void crash_while_attached(const char *fs)
     driver_close(&d);
 }
 
-static void attached_block_volume_survives_a_crash(void **state)
+TEST(attached_block_volume_survives_a_crash)
 {
-    (void)state;
     crash_while_attached(NULL);
 }
 
-static void mounted_volume_survives_a_crash(void **state)
+TEST(mounted_volume_survives_a_crash)
 {
-    (void)state;
     crash_while_attached("ext4");
 }
 
 /* Two drivers on one machine must not confuse their loop devices. */
-static void two_drivers_keep_their_devices_apart(void **state)
+TEST(two_drivers_keep_their_devices_apart)
 {
     struct dc_csi_volume v = {
         .driver = DRIVER, .pv_name = "pv", .block = true, .access_mode = "ReadWriteOnce"};
@@ -290,7 +280,6 @@ static void two_drivers_keep_their_devices_apart(void **state)
     char ida[DRIVER_ID], idb[DRIVER_ID];
     struct driver a, b;
 
-    (void)state;
     driver_open(&a, "node-a");
     driver_open(&b, "node-b");
     assert_int_equal(driver_create(&a, "same", SIZE, ida), 0);
@@ -315,18 +304,9 @@ static void two_drivers_keep_their_devices_apart(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_volume_keeps_data_between_attachments),
-        cmocka_unit_test(zeroes_ranges_and_frees_discarded_space),
-        cmocka_unit_test(file_systems_keep_data_between_attachments),
-        cmocka_unit_test(attached_block_volume_survives_a_crash),
-        cmocka_unit_test(mounted_volume_survives_a_crash),
-        cmocka_unit_test(two_drivers_keep_their_devices_apart),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -4,21 +4,16 @@
  */
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
@@ -97,7 +92,7 @@ static int fixture_close(void **state)
     return bad;
 }
 
-static void staging_requires_the_current_publish_context(void **state)
+TEST_WITH(staging_requires_the_current_publish_context, open_attached, fixture_close)
 {
     struct fixture *b = *state;
     char old[sizeof b->d.token];
@@ -127,7 +122,7 @@ static void staging_requires_the_current_publish_context(void **state)
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, block), PRECONDITION);
 }
 
-static void attaching_is_idempotent_across_restarts(void **state)
+TEST_WITH(attaching_is_idempotent_across_restarts, open_attached, fixture_close)
 {
     struct fixture *b = *state;
     char token[sizeof b->d.token];
@@ -146,7 +141,7 @@ static void attaching_is_idempotent_across_restarts(void **state)
     assert_int_equal(driver_attach(&b->d, b->id, "", block), INVALID);
 }
 
-static void only_shared_volumes_attach_to_two_nodes(void **state)
+TEST_WITH(only_shared_volumes_attach_to_two_nodes, open_attached, fixture_close)
 {
     struct fixture *b = *state;
     char nodes[256];
@@ -173,7 +168,7 @@ static void only_shared_volumes_attach_to_two_nodes(void **state)
     assert_int_equal(driver_detach(&b->d, "vol-0", "node-a"), OK);
 }
 
-static void limits_the_volumes_attached_to_a_node(void **state)
+TEST_WITH(limits_the_volumes_attached_to_a_node, open_attached, fixture_close)
 {
     struct fixture *b = *state;
     char second[DRIVER_ID], third[DRIVER_ID];
@@ -191,7 +186,7 @@ static void limits_the_volumes_attached_to_a_node(void **state)
     assert_int_equal(driver_delete(&b->d, third), OK);
 }
 
-static void read_only_attachment_prevents_writes(void **state)
+TEST_WITH(read_only_attachment_prevents_writes, open_attached, fixture_close)
 {
     struct fixture *b = *state;
     struct statvfs vfs;
@@ -227,7 +222,7 @@ static void read_only_attachment_prevents_writes(void **state)
 
 /* --- A driver without STAGE_UNSTAGE_VOLUME --- */
 
-static void publishes_without_staging(void **state)
+TEST_WITH(publishes_without_staging, open_unstaged, fixture_close)
 {
     const struct use many = {.fs = "ext4", .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
     const struct use many_ro = {
@@ -262,13 +257,12 @@ static void publishes_without_staging(void **state)
 
 /* --- Other options --- */
 
-static void no_block_option_refuses_block_volumes(void **state)
+TEST(no_block_option_refuses_block_volumes)
 {
     static const char *const options[] = {"--no-block", NULL};
     struct fixture b = {0};
     char id[DRIVER_ID];
 
-    (void)state;
     b.d.options[0] = options[0];
     driver_open_as(&b.d, "node-a");
     assert_int_equal(driver_create(&b.d, "block", SIZE, id), INVALID);
@@ -293,7 +287,7 @@ static void *stage_slowly(void *arg)
 }
 
 /* A slow call locks its own volume, but no others. */
-static void slow_call_locks_only_its_volume(void **state)
+TEST(slow_call_locks_only_its_volume)
 {
     static const char *const options[] = {"--delay", "300", NULL};
     struct fixture b;
@@ -301,7 +295,6 @@ static void slow_call_locks_only_its_volume(void **state)
     pthread_t thread;
     char second[DRIVER_ID];
 
-    (void)state;
     open_with(&b, options);
     assert_int_equal(pthread_create(&thread, NULL, stage_slowly, &s), 0);
     int status = OK;
@@ -321,25 +314,11 @@ static void slow_call_locks_only_its_volume(void **state)
     driver_close(&b.d);
 }
 
-#define ATTACHED(name) cmocka_unit_test_setup_teardown(name, open_attached, fixture_close)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        ATTACHED(staging_requires_the_current_publish_context),
-        ATTACHED(attaching_is_idempotent_across_restarts),
-        ATTACHED(only_shared_volumes_attach_to_two_nodes),
-        ATTACHED(limits_the_volumes_attached_to_a_node),
-        ATTACHED(read_only_attachment_prevents_writes),
-        cmocka_unit_test_setup_teardown(publishes_without_staging, open_unstaged,
-                                        fixture_close),
-        cmocka_unit_test(no_block_option_refuses_block_volumes),
-        cmocka_unit_test(slow_call_locks_only_its_volume),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

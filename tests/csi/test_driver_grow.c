@@ -5,11 +5,7 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/fs.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,11 +16,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "attach/paths.h"
 #include "base/num.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 
 /* google.golang.org/grpc/codes */
 enum {
@@ -94,12 +89,11 @@ static uint64_t fs_bytes(const char *path)
     return (uint64_t)vfs.f_blocks * vfs.f_frsize;
 }
 
-static void validates_the_requested_size(void **state)
+TEST(validates_the_requested_size)
 {
     struct fixture b;
     uint64_t got = 0;
 
-    (void)state;
     fixture_open(&b, SMALL);
     assert_int_equal(driver_expand(&b.d, "", SMALL, 0, &got), INVALID);
     assert_int_equal(driver_expand(&b.d, "vol-1", SMALL, 0, &got), NOT_FOUND);
@@ -120,7 +114,7 @@ static void validates_the_requested_size(void **state)
     fixture_close(&b);
 }
 
-static void expands_a_block_volume_that_is_open(void **state)
+TEST(expands_a_block_volume_that_is_open)
 {
     const struct use shared = {
         .block = true,
@@ -130,7 +124,6 @@ static void expands_a_block_volume_that_is_open(void **state)
     uint64_t got = 0;
     char word[8] = "";
 
-    (void)state;
     reader.readonly = true;
     fixture_open(&b, SMALL);
     stage_and_publish(&b, shared);
@@ -165,13 +158,12 @@ static void expands_a_block_volume_that_is_open(void **state)
     fixture_close(&b);
 }
 
-static void expands_xfs_through_a_read_only_target(void **state)
+TEST(expands_xfs_through_a_read_only_target)
 {
     struct use reader = {.fs = "xfs", .readonly = true};
     struct fixture b;
     uint64_t got = 0;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, reader);
     uint64_t before = fs_bytes(b.target);
@@ -184,13 +176,12 @@ static void expands_xfs_through_a_read_only_target(void **state)
 }
 
 /* Without CAP_SYS_RESOURCE, the error says what is missing, and no data is lost. */
-static void expands_ext4_or_reports_the_missing_capability(void **state)
+TEST(expands_ext4_or_reports_the_missing_capability)
 {
     bool may = prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE, 0, 0, 0) == 1;
     struct fixture b;
     uint64_t got = 0;
 
-    (void)state;
     fixture_open(&b, SMALL);
     stage_and_publish(&b, (struct use){.fs = "ext4"});
     uint64_t before = fs_bytes(b.target);
@@ -208,13 +199,12 @@ static void expands_ext4_or_reports_the_missing_capability(void **state)
     fixture_close(&b);
 }
 
-static void refuses_to_expand_a_read_only_file_system(void **state)
+TEST(refuses_to_expand_a_read_only_file_system)
 {
     const struct use readonly = {.fs = "xfs", .flag = "ro"};
     struct fixture b;
     uint64_t got = 0;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, readonly);
     assert_int_equal(driver_expand(&b.d, b.id, MORE, 0, &got), OK);
@@ -224,13 +214,12 @@ static void refuses_to_expand_a_read_only_file_system(void **state)
 }
 
 /* A crash after growing the image, but before saving the record, leaves the image too long. */
-static void restart_undoes_an_interrupted_expansion(void **state)
+TEST(restart_undoes_an_interrupted_expansion)
 {
     struct fixture b;
     char image[256];
     struct stat st;
 
-    (void)state;
     fixture_open(&b, SMALL);
     (void)snprintf(image, sizeof image, "%s/volumes/%s/image", b.d.data, b.id);
     assert_int_equal(truncate(image, MORE), 0);
@@ -292,7 +281,7 @@ static void fill_disk(const char *file)
     assert_int_equal(close(fd), 0);
 }
 
-static void full_disk_fails_requests_but_allows_cleanup(void **state)
+TEST(full_disk_fails_requests_but_allows_cleanup)
 {
     const struct use shared = {
         .block = true,
@@ -301,7 +290,6 @@ static void full_disk_fails_requests_but_allows_cleanup(void **state)
     struct fixture b;
     uint64_t got = 0;
 
-    (void)state;
     open_on_disk(&b, 40);
     stage_and_publish(&b, shared);
     (void)snprintf(file, sizeof file, "%s/filler", b.d.data);
@@ -323,13 +311,12 @@ static void full_disk_fails_requests_but_allows_cleanup(void **state)
     close_on_disk(&b);
 }
 
-static void unmounted_data_disk_makes_calls_unavailable(void **state)
+TEST(unmounted_data_disk_makes_calls_unavailable)
 {
     struct fixture b;
     uint64_t got = 0;
     char id[DRIVER_ID];
 
-    (void)state;
     open_on_disk(&b, 40);
     assert_int_equal(umount2(b.d.data, MNT_DETACH), 0);
     assert_int_equal(driver_stage(&b.d, b.id, b.stage, block), UNAVAILABLE);
@@ -347,20 +334,9 @@ static void unmounted_data_disk_makes_calls_unavailable(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(validates_the_requested_size),
-        cmocka_unit_test(expands_a_block_volume_that_is_open),
-        cmocka_unit_test(expands_xfs_through_a_read_only_target),
-        cmocka_unit_test(expands_ext4_or_reports_the_missing_capability),
-        cmocka_unit_test(refuses_to_expand_a_read_only_file_system),
-        cmocka_unit_test(restart_undoes_an_interrupted_expansion),
-        cmocka_unit_test(full_disk_fails_requests_but_allows_cleanup),
-        cmocka_unit_test(unmounted_data_disk_makes_calls_unavailable),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

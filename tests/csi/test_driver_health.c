@@ -2,10 +2,6 @@
 /* csi/test_driver_health.c - volume conditions, listing, capacity and kubelet registration. */
 #include <fcntl.h>
 #include <linux/loop.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -15,11 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "attach/paths.h"
 #include "base/num.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 #include "proto/pluginregistration.pb-c.h"
 
 /* google.golang.org/grpc/codes */
@@ -77,12 +72,11 @@ static void assert_condition(struct fixture *b, const char *words)
     assert_int_equal(b->d.abnormal, words != NULL);
 }
 
-static void reports_healthy_volumes(void **state)
+TEST(reports_healthy_volumes)
 {
     struct fixture b;
     int status;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, ext4);
     assert_condition(&b, NULL);
@@ -104,11 +98,10 @@ static void reports_healthy_volumes(void **state)
     fixture_close(&b);
 }
 
-static void reports_a_truncated_image(void **state)
+TEST(reports_a_truncated_image)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, block);
     assert_int_equal(truncate(b.image, SIZE / 2), 0);
@@ -140,9 +133,8 @@ static void check_missing_image(struct use how)
     fixture_close(&b);
 }
 
-static void reports_a_missing_image(void **state)
+TEST(reports_a_missing_image)
 {
-    (void)state;
     check_missing_image(block);
     check_missing_image(ext4);
 }
@@ -160,11 +152,10 @@ static void clear_loop(const char *target)
     assert_int_equal(close(fd), 0);
 }
 
-static void reports_and_replaces_a_lost_loop_device(void **state)
+TEST(reports_and_replaces_a_lost_loop_device)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, block);
     clear_loop(b.target);
@@ -176,11 +167,10 @@ static void reports_and_replaces_a_lost_loop_device(void **state)
     fixture_close(&b);
 }
 
-static void unpublishes_after_losing_the_loop_device(void **state)
+TEST(unpublishes_after_losing_the_loop_device)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, block);
     clear_loop(b.target);
@@ -190,13 +180,12 @@ static void unpublishes_after_losing_the_loop_device(void **state)
     fixture_close(&b);
 }
 
-static void leaves_another_volumes_target_alone(void **state)
+TEST(leaves_another_volumes_target_alone)
 {
     char other[DRIVER_ID];
     struct fixture b;
     int status;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, block);
     assert_int_equal(driver_create(&b.d, "other", SIZE, other), OK);
@@ -209,11 +198,10 @@ static void leaves_another_volumes_target_alone(void **state)
     fixture_close(&b);
 }
 
-static void reports_and_restores_a_lost_mount(void **state)
+TEST(reports_and_restores_a_lost_mount)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, ext4);
     assert_int_equal(umount(b.stage), 0);
@@ -237,11 +225,10 @@ static void shut_down(const char *path)
     assert_int_equal(close(fd), 0);
 }
 
-static void reports_a_file_system_that_was_shut_down(void **state)
+TEST(reports_a_file_system_that_was_shut_down)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, SIZE);
     stage_and_publish(&b, ext4);
     shut_down(b.stage);
@@ -270,14 +257,13 @@ static void wait_abnormal(struct fixture *b)
 }
 
 /* Documentation/ABI/testing/sysfs-fs-ext4, "trigger_fs_error". */
-static void reports_ext4_errors(void **state)
+TEST(reports_ext4_errors)
 {
     static const char *const flags[] = {"errors=continue", "errors=remount-ro"};
     struct fixture b;
     char path[96];
     struct stat st;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(flags); i++) {
         fixture_open(&b, SIZE);
         stage_and_publish(&b, (struct use){.fs = "ext4", .flag = flags[i]});
@@ -322,13 +308,12 @@ static size_t list_volumes(struct driver *d, int max, const char *token, char re
 }
 
 /* If a volume is deleted between two pages, no other one is skipped or repeated. */
-static void lists_volumes_in_pages_despite_deletions(void **state)
+TEST(lists_volumes_in_pages_despite_deletions)
 {
     char made[5][DRIVER_ID], first[8][DRIVER_ID], rest[8][DRIVER_ID], next[64], name[8];
     struct driver d = {0};
     int status;
 
-    (void)state;
     driver_open_as(&d, "node-a");
     for (int i = 0; i < 5; i++) {
         (void)snprintf(name, sizeof name, "v%d", i);
@@ -401,11 +386,10 @@ static struct capacity get_capacity(struct driver *d, const char *fs, const char
 }
 
 /* The capacity is 0 for volumes that the driver could not create. */
-static void reports_capacity_only_for_supported_volumes(void **state)
+TEST(reports_capacity_only_for_supported_volumes)
 {
     struct driver d = {0};
 
-    (void)state;
     driver_open_as(&d, "node-a");
     assert_true(get_capacity(&d, "", NULL, NULL).bytes > 0);
     assert_int_equal(get_capacity(&d, "ext4", NULL, "node-a").least, 0);
@@ -435,7 +419,7 @@ static bool log_contains(const struct driver *d, const char *words)
 }
 
 /* The kubelet's reason appears in the driver's log, on one line. */
-static void logs_why_the_kubelet_refused_registration(void **state)
+TEST(logs_why_the_kubelet_refused_registration)
 {
     Pluginregistration__RegistrationStatus req = PLUGINREGISTRATION__REGISTRATION_STATUS__INIT;
     Pluginregistration__InfoRequest ask = PLUGINREGISTRATION__INFO_REQUEST__INIT;
@@ -444,7 +428,6 @@ static void logs_why_the_kubelet_refused_registration(void **state)
     ProtobufCMessage *reply = NULL;
     char target[256];
 
-    (void)state;
     driver_open_as(&d, "node-a");
     (void)snprintf(target, sizeof target, "unix://%s/plugins_registry/csi.decant.dev-reg.sock",
                    d.kubelet);
@@ -470,24 +453,9 @@ static void logs_why_the_kubelet_refused_registration(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reports_healthy_volumes),
-        cmocka_unit_test(reports_a_truncated_image),
-        cmocka_unit_test(reports_a_missing_image),
-        cmocka_unit_test(reports_and_replaces_a_lost_loop_device),
-        cmocka_unit_test(unpublishes_after_losing_the_loop_device),
-        cmocka_unit_test(leaves_another_volumes_target_alone),
-        cmocka_unit_test(reports_and_restores_a_lost_mount),
-        cmocka_unit_test(reports_a_file_system_that_was_shut_down),
-        cmocka_unit_test(reports_ext4_errors),
-        cmocka_unit_test(lists_volumes_in_pages_despite_deletions),
-        cmocka_unit_test(reports_capacity_only_for_supported_volumes),
-        cmocka_unit_test(logs_why_the_kubelet_refused_registration),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -9,11 +9,7 @@
  */
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,10 +20,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 
 enum { OK = 0, NOT_FOUND = 5, ABORTED = 10 };
 
@@ -333,38 +328,33 @@ static void check_sequence(const char *what, struct use use, const char *option,
     fixture_close(&b);
 }
 
-static void block_volume_recovers_from_every_kill(void **state)
+TEST(block_volume_recovers_from_every_kill)
 {
-    (void)state;
     check_sequence("block", (struct use){.block = true}, NULL, staged_walk,
                    DC_LEN(staged_walk));
 }
 
-static void read_only_block_volume_recovers_from_every_kill(void **state)
+TEST(read_only_block_volume_recovers_from_every_kill)
 {
     const struct use use = {.block = true, .readonly = true};
 
-    (void)state;
     check_sequence("read-only block", use, NULL, staged_walk, DC_LEN(staged_walk));
 }
 
-static void xfs_volume_recovers_from_every_kill(void **state)
+TEST(xfs_volume_recovers_from_every_kill)
 {
-    (void)state;
     check_sequence("xfs", (struct use){.fs = "xfs"}, NULL, staged_walk, DC_LEN(staged_walk));
 }
 
 /* Omits expansion, which needs a capability that root may lack. */
-static void attached_ext4_volume_recovers_from_every_kill(void **state)
+TEST(attached_ext4_volume_recovers_from_every_kill)
 {
-    (void)state;
     check_sequence("ext4, attached", (struct use){.fs = "ext4"}, "--attach-required",
                    attached_walk, DC_LEN(attached_walk));
 }
 
-static void volumes_without_staging_recover_from_every_kill(void **state)
+TEST(volumes_without_staging_recover_from_every_kill)
 {
-    (void)state;
     check_sequence("block, no stage", (struct use){.block = true}, "--no-stage", unstaged_walk,
                    DC_LEN(unstaged_walk));
     check_sequence("ext4, no stage", (struct use){.fs = "ext4"}, "--no-stage", unstaged_walk,
@@ -373,17 +363,9 @@ static void volumes_without_staging_recover_from_every_kill(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_volume_recovers_from_every_kill),
-        cmocka_unit_test(read_only_block_volume_recovers_from_every_kill),
-        cmocka_unit_test(xfs_volume_recovers_from_every_kill),
-        cmocka_unit_test(attached_ext4_volume_recovers_from_every_kill),
-        cmocka_unit_test(volumes_without_staging_recover_from_every_kill),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

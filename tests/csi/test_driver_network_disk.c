@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* csi/test_driver_network_disk.c - the reference driver with zones, delays and background restores. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "snap_calls.h"
 
 /* google.golang.org/grpc/codes */
@@ -40,20 +35,18 @@ static int delete_volume(void **state)
     return driver_detach(&d, volume, "") != OK || driver_delete(&d, volume) != OK;
 }
 
-static void attach_within_the_zone(void **state)
+TEST_WITH(attach_within_the_zone, NULL, delete_volume)
 {
-    (void)state;
     create_volume(NULL, NULL);
     assert_int_equal(driver_attach(&d, volume, "far", block), INVALID);
     assert_int_equal(driver_attach(&d, volume, "near", block), OK);
     assert_int_equal(driver_stage(&d, volume, d.dir, block), PRECONDITION);
 }
 
-static void attach_slowly_and_once(void **state)
+TEST_WITH(attach_slowly_and_once, NULL, delete_volume)
 {
     char token[sizeof d.token];
 
-    (void)state;
     create_volume("attachMs", "300");
     const uint64_t begun_ms = dc_clock_ms();
 
@@ -64,9 +57,8 @@ static void attach_slowly_and_once(void **state)
     assert_string_equal(d.token, token);
 }
 
-static void detach_slowly(void **state)
+TEST_WITH(detach_slowly, NULL, delete_volume)
 {
-    (void)state;
     create_volume("detachMs", "300");
     assert_int_equal(driver_attach(&d, volume, "here", block), OK);
     const uint64_t begun_ms = dc_clock_ms();
@@ -75,28 +67,25 @@ static void detach_slowly(void **state)
     assert_true(dc_clock_ms() - begun_ms >= 300);
 }
 
-static void show_the_device_late(void **state)
+TEST_WITH(show_the_device_late, NULL, delete_volume)
 {
-    (void)state;
     create_volume("deviceMs", LONG_MS);
     assert_int_equal(driver_attach(&d, volume, "here", block), OK);
     assert_int_equal(driver_stage(&d, volume, d.dir, block), NOT_FOUND);
 }
 
-static void refuse_many_nodes(void **state)
+TEST_WITH(refuse_many_nodes, NULL, delete_volume)
 {
-    (void)state;
     create_volume("accessModes", "single-node");
     assert_int_equal(driver_attach(&d, volume, "here", block), OK);
     assert_int_equal(driver_attach(&d, volume, "here", many_readers), INVALID);
 }
 
-static void snapshot_slowly(void **state)
+TEST_WITH(snapshot_slowly, NULL, delete_volume)
 {
     Csi__V1__CreateSnapshotRequest request = CSI__V1__CREATE_SNAPSHOT_REQUEST__INIT;
     ProtobufCMessage *reply = NULL;
 
-    (void)state;
     create_volume("snapshotMs", LONG_MS);
     request.name = request.source_volume_id = volume;
     assert_int_equal(driver_call(&d, &csi__v1__controller__descriptor, "CreateSnapshot",
@@ -111,11 +100,10 @@ static void snapshot_slowly(void **state)
     protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-static void lose_snapshots_and_unfinished_restores(void **state)
+TEST_WITH(lose_snapshots_and_unfinished_restores, NULL, delete_volume)
 {
     char finished[DRIVER_ID];
 
-    (void)state;
     create_volume("snapshotLifetime", "volume");
     assert_int_equal(snap_create(&d, "snapshot", volume, snapshot), OK);
     d.parameter = (struct dc_kv){"restoreMs", "1"};
@@ -159,19 +147,9 @@ static int stop_driver(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(attach_within_the_zone, delete_volume),
-        cmocka_unit_test_teardown(attach_slowly_and_once, delete_volume),
-        cmocka_unit_test_teardown(detach_slowly, delete_volume),
-        cmocka_unit_test_teardown(show_the_device_late, delete_volume),
-        cmocka_unit_test_teardown(refuse_many_nodes, delete_volume),
-        cmocka_unit_test_teardown(snapshot_slowly, delete_volume),
-        cmocka_unit_test_teardown(lose_snapshots_and_unfinished_restores, delete_volume),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, start_driver, stop_driver);
+    int rc = t_run_tests(start_driver, stop_driver);
     dc_rpc_exit();
     return rc;
 }

@@ -3,18 +3,13 @@
  * csi/test_driver_parameters.c - StorageClass parameters that simulate other drivers' limits.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snap_calls.h"
 
 /* google.golang.org/grpc/codes */
@@ -25,7 +20,7 @@ static void use_class(struct driver *d, const char *key, const char *value)
     d->parameter = (struct dc_kv){key, value};
 }
 
-static void refuse_unknown_parameters(void **state)
+TEST(refuse_unknown_parameters)
 {
     static const struct dc_kv wrong[] = {
         {"size", "1Gi"},       {"sizeStep", "1G"},     {"sizeStep", "0"},
@@ -40,7 +35,7 @@ static void refuse_unknown_parameters(void **state)
     }
 }
 
-static void round_sizes(void **state)
+TEST(round_sizes)
 {
     struct driver *d = *state;
     char id[DRIVER_ID];
@@ -55,7 +50,7 @@ static void round_sizes(void **state)
     assert_int_equal(driver_delete(d, id), OK);
 }
 
-static void refuse_restores(void **state)
+TEST(refuse_restores)
 {
     struct driver *d = *state;
     char plain[DRIVER_ID], pooled[DRIVER_ID], snapshot[DRIVER_ID], made[DRIVER_ID];
@@ -79,7 +74,7 @@ static void refuse_restores(void **state)
     assert_int_equal(driver_delete(d, plain), OK);
 }
 
-static void refuse_snapshots(void **state)
+TEST(refuse_snapshots)
 {
     struct driver *d = *state;
     char id[DRIVER_ID], snapshot[DRIVER_ID];
@@ -90,7 +85,7 @@ static void refuse_snapshots(void **state)
     assert_int_equal(driver_delete(d, id), OK);
 }
 
-static void refuse_ready_snapshots(void **state)
+TEST(refuse_ready_snapshots)
 {
     struct driver *d = *state;
     char id[DRIVER_ID], snapshot[DRIVER_ID], made[DRIVER_ID];
@@ -103,7 +98,7 @@ static void refuse_ready_snapshots(void **state)
     assert_int_equal(driver_delete(d, id), OK);
 }
 
-static void report_used_size(void **state)
+TEST(report_used_size)
 {
     struct driver *d = *state;
     char id[DRIVER_ID], snapshot[DRIVER_ID];
@@ -155,7 +150,7 @@ static void create_files(struct driver *d, char id[DRIVER_ID], char snapshot[DRI
     assert_int_equal(snap_create(d, "snapshot", id, snapshot), OK);
 }
 
-static void lose_metadata(void **state)
+TEST(lose_metadata)
 {
     static const struct {
         const char *restores;
@@ -204,7 +199,7 @@ static bool contains_path(struct driver *d, const char *id, const char *path)
     return exists;
 }
 
-static void break_views_with_their_volume(void **state)
+TEST(break_views_with_their_volume)
 {
     struct driver *d = *state;
     char id[DRIVER_ID], snapshot[DRIVER_ID], view[DRIVER_ID], made[DRIVER_ID];
@@ -233,7 +228,7 @@ static void note_status(void *arg, const char *method, int status, uint64_t ns)
     *(unsigned *)arg += status == INTERNAL;
 }
 
-static void mount_at_second_try(void **state)
+TEST(mount_at_second_try)
 {
     struct driver *d = *state;
     char id[DRIVER_ID];
@@ -279,19 +274,9 @@ static int close_driver(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(refuse_unknown_parameters),
-                                       cmocka_unit_test(round_sizes),
-                                       cmocka_unit_test(refuse_restores),
-                                       cmocka_unit_test(refuse_snapshots),
-                                       cmocka_unit_test(refuse_ready_snapshots),
-                                       cmocka_unit_test(report_used_size),
-                                       cmocka_unit_test(lose_metadata),
-                                       cmocka_unit_test(break_views_with_their_volume),
-                                       cmocka_unit_test(mount_at_second_try)};
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, open_driver, close_driver);
+    int rc = t_run_tests(open_driver, close_driver);
     dc_rpc_exit();
     return rc;
 }

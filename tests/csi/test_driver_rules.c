@@ -4,11 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -17,10 +13,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "driver_fixture.h"
+#include "lib/test.h"
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
@@ -64,7 +59,7 @@ static int fixture_close(void **state)
 static const struct use block = {.block = true};
 static const struct use mounted = {.fs = "ext4"};
 
-static void refuses_calls_in_the_wrong_order(void **state)
+TEST_WITH(refuses_calls_in_the_wrong_order, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
 
@@ -77,7 +72,7 @@ static void refuses_calls_in_the_wrong_order(void **state)
     assert_int_equal(driver_delete(&b->d, b->id), PRECONDITION);
 }
 
-static void refuses_a_repeated_call_with_other_arguments(void **state)
+TEST_WITH(refuses_a_repeated_call_with_other_arguments, fixture_open, fixture_close)
 {
     const struct use shared = {.block = true, .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
     const struct use readonly = {.block = true, .readonly = true};
@@ -93,7 +88,7 @@ static void refuses_a_repeated_call_with_other_arguments(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->other, block), PRECONDITION);
 }
 
-static void refuses_a_second_staging_path(void **state)
+TEST_WITH(refuses_a_second_staging_path, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
     const char *second = driver_path(&b->d, "second");
@@ -107,7 +102,7 @@ static void refuses_a_second_staging_path(void **state)
                      PRECONDITION);
 }
 
-static void publishes_a_shared_volume_at_several_targets(void **state)
+TEST_WITH(publishes_a_shared_volume_at_several_targets, fixture_open, fixture_close)
 {
     const struct use shared = {.fs = "ext4", .mode = MODE(SINGLE_NODE_MULTI_WRITER)};
     struct fixture *b = *state;
@@ -120,7 +115,7 @@ static void publishes_a_shared_volume_at_several_targets(void **state)
     assert_int_equal(driver_unstage(&b->d, b->id, b->stage), PRECONDITION);
 }
 
-static void read_only_block_target_rejects_writes(void **state)
+TEST_WITH(read_only_block_target_rejects_writes, fixture_open, fixture_close)
 {
     const struct use shared = {.block = true, .mode = MODE(MULTI_NODE_MULTI_WRITER)};
     const struct use readonly = {
@@ -144,7 +139,7 @@ static void read_only_block_target_rejects_writes(void **state)
     assert_int_equal(driver_count_loops(&b->d), 1);
 }
 
-static void read_only_mount_keeps_its_flags(void **state)
+TEST_WITH(read_only_mount_keeps_its_flags, fixture_open, fixture_close)
 {
     const struct use readonly = {.fs = "ext4", .readonly = true, .flag = "noatime,nosuid"};
     const struct use writable = {.fs = "ext4", .flag = "noatime,nosuid"};
@@ -161,7 +156,7 @@ static void read_only_mount_keeps_its_flags(void **state)
     assert_false(vfs.f_flag & ST_RDONLY);
 }
 
-static void invalid_mount_option_leaves_nothing_staged(void **state)
+TEST_WITH(invalid_mount_option_leaves_nothing_staged, fixture_open, fixture_close)
 {
     const struct use bad = {.fs = "ext4", .flag = "no-such-option"};
     struct fixture *b = *state;
@@ -171,7 +166,7 @@ static void invalid_mount_option_leaves_nothing_staged(void **state)
     assert_int_equal(driver_stage(&b->d, b->id, b->stage, mounted), OK);
 }
 
-static void leaves_a_foreign_mount_alone(void **state)
+TEST_WITH(leaves_a_foreign_mount_alone, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
 
@@ -187,7 +182,7 @@ static void leaves_a_foreign_mount_alone(void **state)
     assert_int_equal(driver_publish(&b->d, b->id, b->stage, b->target, block), OK);
 }
 
-static void leaves_a_target_with_content_alone(void **state)
+TEST_WITH(leaves_a_target_with_content_alone, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
     char file[160];
@@ -211,7 +206,7 @@ static void leaves_a_target_with_content_alone(void **state)
 }
 
 /* A volume cannot be unstaged while its device is open. */
-static void refuses_to_release_an_open_device(void **state)
+TEST_WITH(refuses_to_release_an_open_device, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
     char device[32];
@@ -248,7 +243,7 @@ static void make_path(char *path)
     assert_int_equal(mkdir(path, 0750), 0);
 }
 
-static void accepts_the_longest_paths(void **state)
+TEST_WITH(accepts_the_longest_paths, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
     char path[PATH_MAX];
@@ -275,7 +270,7 @@ static void accepts_the_longest_paths(void **state)
     assert_int_equal(driver_unstage(&b->d, b->id, path), OK);
 }
 
-static void reports_stats_only_for_the_volumes_own_path(void **state)
+TEST_WITH(reports_stats_only_for_the_volumes_own_path, fixture_open, fixture_close)
 {
     struct fixture *b = *state;
     int status;
@@ -314,7 +309,7 @@ static void *create_repeatedly(void *arg)
     return NULL;
 }
 
-static void concurrent_requests_create_one_volume(void **state)
+TEST_WITH(concurrent_requests_create_one_volume, fixture_open, fixture_close)
 {
     struct racer r = {.b = *state};
     pthread_t threads[8];
@@ -330,29 +325,11 @@ static void concurrent_requests_create_one_volume(void **state)
             assert_int_equal(driver_delete(&r.b->d, r.id[i]), OK);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_open, fixture_close)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(refuses_calls_in_the_wrong_order),
-        TEST(refuses_a_repeated_call_with_other_arguments),
-        TEST(refuses_a_second_staging_path),
-        TEST(publishes_a_shared_volume_at_several_targets),
-        TEST(read_only_block_target_rejects_writes),
-        TEST(read_only_mount_keeps_its_flags),
-        TEST(invalid_mount_option_leaves_nothing_staged),
-        TEST(leaves_a_foreign_mount_alone),
-        TEST(leaves_a_target_with_content_alone),
-        TEST(refuses_to_release_an_open_device),
-        TEST(accepts_the_longest_paths),
-        TEST(reports_stats_only_for_the_volumes_own_path),
-        TEST(concurrent_requests_create_one_volume),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -7,19 +7,13 @@
  * data.
  */
 #include <ftw.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "agent_process.h"
 #include "attach/paths.h"
@@ -28,6 +22,7 @@
 #include "fake_plugin.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define DRIVER   "csi.decant.dev"
 #define CAPACITY (64 * DC_MIB)
@@ -200,11 +195,10 @@ static void import_and_verify(struct agent *a, struct driver *d, bool block, con
     web_close(&w);
 }
 
-static void imports_when_nothing_is_killed(void **state)
+TEST(imports_when_nothing_is_killed)
 {
     struct driver d;
 
-    (void)state;
     driver_open(&d, "node-a");
     struct agent a = {.dir = d.dir, .kubelet = d.kubelet};
     agent_run(&a, NULL, 0);
@@ -235,27 +229,23 @@ static void kill_at_each_point(kill_fn *fn, bool block)
     driver_close(&d);
 }
 
-static void block_import_survives_killing_the_agent(void **state)
+TEST(block_import_survives_killing_the_agent)
 {
-    (void)state;
     kill_at_each_point(kill_agent_at, true);
 }
 
-static void filesystem_import_survives_killing_the_agent(void **state)
+TEST(filesystem_import_survives_killing_the_agent)
 {
-    (void)state;
     kill_at_each_point(kill_agent_at, false);
 }
 
-static void block_import_survives_killing_the_driver(void **state)
+TEST(block_import_survives_killing_the_driver)
 {
-    (void)state;
     kill_at_each_point(kill_driver_at, true);
 }
 
-static void filesystem_import_survives_killing_the_driver(void **state)
+TEST(filesystem_import_survives_killing_the_driver)
 {
-    (void)state;
     kill_at_each_point(kill_driver_at, false);
 }
 
@@ -300,14 +290,13 @@ static void kill_in_call(const char *script, char letter, unsigned round)
     fake_close(&f);
 }
 
-static void cleans_up_after_the_agent_is_killed_during_a_call(void **state)
+TEST(cleans_up_after_the_agent_is_killed_during_a_call)
 {
     static const struct {
         const char *method;
         char letter;
     } calls[] = {{"stage", 's'}, {"publish", 'p'}, {"unpublish", 'u'}, {"unstage", 't'}};
 
-    (void)state;
     for (unsigned i = 0; i < DC_LEN(calls); i++) {
         for (unsigned late = 0; late < 2; late++) {
             char script[64];
@@ -320,18 +309,9 @@ static void cleans_up_after_the_agent_is_killed_during_a_call(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(imports_when_nothing_is_killed),
-        cmocka_unit_test(block_import_survives_killing_the_agent),
-        cmocka_unit_test(filesystem_import_survives_killing_the_agent),
-        cmocka_unit_test(block_import_survives_killing_the_driver),
-        cmocka_unit_test(filesystem_import_survives_killing_the_driver),
-        cmocka_unit_test(cleans_up_after_the_agent_is_killed_during_a_call),
-    };
-
     driver_require();
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

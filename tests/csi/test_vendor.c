@@ -2,16 +2,10 @@
 /* csi/test_vendor.c - the agent's CSI client against a fake plugin that misbehaves. */
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "attach/node_plugin.h"
 #include "attach/paths.h"
@@ -19,6 +13,7 @@
 #include "fake_plugin.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 static const struct dc_csi_volume mounted = {
     .driver = FAKE_NAME, .volume_id = "vol-1", .pv_name = "pv-1"};
@@ -76,7 +71,7 @@ static void assert_calls(struct fixture *b, const char *script, const char *want
 }
 
 /* Attach and detach succeed despite these errors, with exactly these calls. */
-static void attaches_despite_transient_errors(void **state)
+TEST(attaches_despite_transient_errors)
 {
     static const struct {
         const char *script, *calls;
@@ -95,7 +90,6 @@ static void attaches_despite_transient_errors(void **state)
         {"stage did-ABORTED\npublish did-UNAVAILABLE\n", "sspput"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct fixture b;
 
@@ -112,7 +106,7 @@ static void attaches_despite_transient_errors(void **state)
 }
 
 /* Errors that fail an attach, with the message and the calls that clean up. */
-static void failed_attach_reports_the_cause_and_cleans_up(void **state)
+TEST(failed_attach_reports_the_cause_and_cleans_up)
 {
     static const struct {
         const char *script;
@@ -141,7 +135,6 @@ static void failed_attach_reports_the_cause_and_cleans_up(void **state)
         {"publish did-hang\n", DC_TIMEOUT, "sp*t", "NodePublishVolume"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct fixture b;
 
@@ -159,7 +152,7 @@ static void failed_attach_reports_the_cause_and_cleans_up(void **state)
 }
 
 /* A failed detach resumes at the step that failed. */
-static void detach_resumes_where_it_failed(void **state)
+TEST(detach_resumes_where_it_failed)
 {
     static const struct {
         const char *script, *first, *all, *told;
@@ -169,7 +162,6 @@ static void detach_resumes_where_it_failed(void **state)
         {"unpublish did-INTERNAL\nunstage did-INTERNAL\n", "spu", "spuutt", "still published"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct fixture b;
 
@@ -190,11 +182,10 @@ static void detach_resumes_where_it_failed(void **state)
 }
 
 /* The plugin is down for longer than the retries last, and is then restarted. */
-static void detaches_after_the_plugin_returns(void **state)
+TEST(detaches_after_the_plugin_returns)
 {
     struct fixture b;
 
-    (void)state;
     fixture_open(&b, "", &mounted);
     assert_int_equal(fixture_attach(&b, &mounted), 0);
     fake_kill(&b.fake);
@@ -209,7 +200,7 @@ static void detaches_after_the_plugin_returns(void **state)
     fixture_close(&b);
 }
 
-static void checks_the_plugins_name_and_readiness(void **state)
+TEST(checks_the_plugins_name_and_readiness)
 {
     static const struct {
         const char *script, *told;
@@ -218,7 +209,6 @@ static void checks_the_plugins_name_and_readiness(void **state)
         {"probe starting\n", "still starting"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_csi_node *node = NULL;
         struct dc_err err = {0};
@@ -240,14 +230,13 @@ static void checks_the_plugins_name_and_readiness(void **state)
 /*
  * The descriptor that attach returns for a Block volume is the device, and sees writes to it.
  */
-static void holds_the_device_of_a_block_volume(void **state)
+TEST(holds_the_device_of_a_block_volume)
 {
     char script[64];
     struct t_device device;
     struct fixture b;
     unsigned char byte = 0;
 
-    (void)state;
     if (!t_device_open(&device, 1 << 20, 512)) {
         print_message("skipped: no loop devices\n");
         return;
@@ -275,22 +264,13 @@ static void holds_the_device_of_a_block_volume(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(attaches_despite_transient_errors),
-        cmocka_unit_test(failed_attach_reports_the_cause_and_cleans_up),
-        cmocka_unit_test(detach_resumes_where_it_failed),
-        cmocka_unit_test(detaches_after_the_plugin_returns),
-        cmocka_unit_test(checks_the_plugins_name_and_readiness),
-        cmocka_unit_test(holds_the_device_of_a_block_volume),
-    };
-
     if (!t_may_mount() || !getenv("FAKE_PLUGIN")) {
         report_skipped_without(getenv("FAKE_PLUGIN") ? "the permission to mount"
                                                      : "$FAKE_PLUGIN, the program to talk to");
         return 77;
     }
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

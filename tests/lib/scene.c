@@ -8,7 +8,6 @@
 
 #include "kube/response_status.h"
 #include "lib/fault.h"
-#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define OUT_OF_MEMORY "out-of-memory"
@@ -326,19 +325,4 @@ void scene_register_table(const struct scene_table *table, int position)
     t_register_test(0, position, test);
     test.test_func = check_table_with_low_memory;
     t_register_test(1, position, test);
-}
-
-int scene_run_tables(const struct scene_table *tables, size_t n)
-{
-    dc_autofree struct CMUnitTest *tests = calloc(2 * n, sizeof *tests);
-
-    if (!tests)
-        return 1;
-    json_set_alloc_funcs(malloc, free);
-    for (size_t i = 0; i < 2 * n; i++)
-        tests[i] =
-            (struct CMUnitTest){.name = tables[i < n ? i : i - n].name,
-                                .test_func = i < n ? check_table : check_table_with_low_memory,
-                                .initial_state = (void *)(uintptr_t)&tables[i < n ? i : i - n]};
-    return _cmocka_run_group_tests("tables", tests, 2 * n, NULL, NULL);
 }

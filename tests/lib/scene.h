@@ -12,16 +12,10 @@
  * if it has a kind. Its name and UID default to its key, and its namespace to "n".
  */
 #pragma once
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 #include "runtime/frame/reconciler.h"
 
 #define DELETING ".metadata.deletionTimestamp=2026-01-01T00:00:00Z "
@@ -55,17 +49,6 @@ struct scene_table {
     const char *base;
     scene_fn *run;
 };
-#define SCENE_TABLE(cases, base, run)           \
-    {                                           \
-#cases, cases, DC_LEN(cases), base, run \
-    }
-
-/*
- * Runs each table as a test, and returns the program's exit code. A case with LOW_MEMORY runs
- * again with each allocation in SCENE_CALL() failing. It must then set `lacked_memory`, or give
- * the same result.
- */
-int scene_run_tables(const struct scene_table *tables, size_t n);
 
 /*
  * Defines a test from an array of cases, and gives it the array's name. A case with LOW_MEMORY

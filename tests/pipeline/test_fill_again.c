@@ -15,6 +15,7 @@
 #include "base/crypto/digest.h"
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/test.h"
 #include "pipeline/child_fill.h"
 
 #define BYTES (24 * DC_MIB + 777)
@@ -109,7 +110,7 @@ static struct t_server *two_runs(const struct scene *s, const struct t_reply *se
     return web;
 }
 
-static void durable_data_is_not_fetched_again(void **state)
+TEST_WITH(durable_data_is_not_fetched_again, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -127,7 +128,7 @@ static void durable_data_is_not_fetched_again(void **state)
 }
 
 /* Older versions recorded the ETag even if the source also had a date. */
-static void an_etag_is_known_beside_a_date(void **state)
+TEST_WITH(an_etag_is_known_beside_a_date, scene_open, scene_close)
 {
     const struct scene *s = *state;
     struct t_reply dated = reply_of(s, ETAG);
@@ -142,7 +143,7 @@ static void an_etag_is_known_beside_a_date(void **state)
     t_server_stop(web);
 }
 
-static void a_checksum_covers_both_runs(void **state)
+TEST_WITH(a_checksum_covers_both_runs, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -162,7 +163,7 @@ static void a_checksum_covers_both_runs(void **state)
     t_server_stop(web);
 }
 
-static void a_changed_source_starts_over(void **state)
+TEST_WITH(a_changed_source_starts_over, scene_open, scene_close)
 {
     const struct scene *s = *state;
     char *other = t_image_new(BYTES, false);
@@ -178,7 +179,7 @@ static void a_changed_source_starts_over(void **state)
     free(other);
 }
 
-static void fill_starts_over_without_a_validator(void **state)
+TEST_WITH(fill_starts_over_without_a_validator, scene_open, scene_close)
 {
     const struct scene *s = *state;
     struct t_reply none = reply_of(s, NULL);
@@ -190,7 +191,7 @@ static void fill_starts_over_without_a_validator(void **state)
     t_server_stop(web);
 }
 
-static void a_journal_of_another_fill_is_refused(void **state)
+TEST_WITH(a_journal_of_another_fill_is_refused, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -229,7 +230,7 @@ static void a_journal_of_another_fill_is_refused(void **state)
 }
 
 /* The process is killed at random moments until one run completes. */
-static void killed_runs_end_with_the_same_bytes(void **state)
+TEST_WITH(killed_runs_end_with_the_same_bytes, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct t_reply whole = reply_of(s, ETAG);
@@ -252,16 +253,4 @@ static void killed_runs_end_with_the_same_bytes(void **state)
     }
     assert_true(t_same(s->place->path, s->image, BYTES, BYTES));
     t_server_stop(web);
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, scene_open, scene_close)
-    const struct CMUnitTest tests[] = {
-        TEST(durable_data_is_not_fetched_again),    TEST(an_etag_is_known_beside_a_date),
-        TEST(a_checksum_covers_both_runs),          TEST(a_changed_source_starts_over),
-        TEST(fill_starts_over_without_a_validator), TEST(a_journal_of_another_fill_is_refused),
-        TEST(killed_runs_end_with_the_same_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "base/crypto/digest.h"
 #include "lib/image.h"
 #include "lib/qcow2_make.h"
+#include "lib/test.h"
 
 enum { REQUESTS_MOST = 24 };
 
@@ -68,7 +69,7 @@ static uint64_t change_each_response(const struct t_place *p, const struct t_qco
 }
 
 /* A shared cluster rules out one pass, and a table behind its data rules out a stream. */
-static void checksum_covers_an_image_that_is_read_twice(void **state)
+TEST(checksum_covers_an_image_that_is_read_twice)
 {
     enum { BITS = 16, CLUSTERS = 32 };
     struct t_qcow2 q;
@@ -84,7 +85,7 @@ static void checksum_covers_an_image_that_is_read_twice(void **state)
 }
 
 /* The tables are so close together that the data between them passes while they are read. */
-static void checksum_covers_data_between_close_tables(void **state)
+TEST(checksum_covers_data_between_close_tables)
 {
     enum { BITS = 10, CLUSTERS = 2048 };
     struct t_qcow2 q;
@@ -103,7 +104,7 @@ static void checksum_covers_data_between_close_tables(void **state)
 }
 
 /* The digest cannot remember so many separate reads, so the tables are read again and compared. */
-static void very_many_tables_are_read_again_for_the_checksum(void **state)
+TEST(very_many_tables_are_read_again_for_the_checksum)
 {
     enum { BITS = 9, ENTRIES = 64, TABLES = 33000 };
     const struct t_place *p = *state;
@@ -130,11 +131,5 @@ static void very_many_tables_are_read_again_for_the_checksum(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checksum_covers_an_image_that_is_read_twice),
-        cmocka_unit_test(checksum_covers_data_between_close_tables),
-        cmocka_unit_test(very_many_tables_are_read_again_for_the_checksum),
-    };
-
-    return cmocka_run_group_tests_name("fill_checksum", tests, t_place_open, t_place_close);
+    return t_run_tests(t_place_open, t_place_close);
 }

@@ -21,6 +21,7 @@
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "pipeline/child_fill.h"
 
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -98,24 +99,23 @@ static void sizes(void **state, unsigned block)
     t_device_close(&d);
 }
 
-static void any_image_size_fills_512_byte_blocks(void **state)
+TEST(any_image_size_fills_512_byte_blocks)
 {
     sizes(state, 512);
 }
 
-static void any_image_size_fills_4096_byte_blocks(void **state)
+TEST(any_image_size_fills_4096_byte_blocks)
 {
     sizes(state, 4096);
 }
 
-static void any_fragment_size_fills_the_device(void **state)
+TEST(any_fragment_size_fills_the_device)
 {
     static const struct {
         size_t fragment, size;
     } rows[] = {{1, 70001}, {7, 200003}, {4096, 3 * DC_MIB + 5}, {65537, 5 * DC_MIB}};
     struct t_device d;
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -128,12 +128,11 @@ static void any_fragment_size_fills_the_device(void **state)
     t_device_close(&d);
 }
 
-static void image_of_zeros_fills_the_device(void **state)
+TEST(image_of_zeros_fills_the_device)
 {
     static char zeros[3 * 1024 * 1024 + 1];
     struct t_device d;
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     fill_one(&d, &(struct t_reply){.body = zeros, .len = sizeof zeros});
@@ -141,13 +140,12 @@ static void image_of_zeros_fills_the_device(void **state)
     t_device_close(&d);
 }
 
-static void tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero(void **state)
+TEST(tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero)
 {
     const struct t_reply reply = {.body = "\x9c", .len = 1};
     struct t_device d;
     struct t_fill t;
 
-    (void)state;
     if (!t_device_open(&d, 129 * DC_MIB + 512, 512))
         skip_without("a loop device");
     fill_one(&d, &reply);
@@ -173,12 +171,11 @@ static void tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero(void **state)
     t_device_close(&d);
 }
 
-static void zeroing_ends_at_the_limit_or_with_the_image(void **state)
+TEST(zeroing_ends_at_the_limit_or_with_the_image)
 {
     struct t_device d;
     struct t_fill t;
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     for (size_t len = 777; len < DEVICE_BYTES; len += 5 * DC_MIB) {
@@ -202,13 +199,12 @@ static void zeroing_ends_at_the_limit_or_with_the_image(void **state)
     t_device_close(&d);
 }
 
-static void little_memory_is_enough(void **state)
+TEST(little_memory_is_enough)
 {
     struct t_device d;
     char *image = t_image_new(3 * DC_MIB + 777, true);
     const struct t_reply reply = {.body = image, .len = 3 * DC_MIB + 777};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
@@ -224,13 +220,12 @@ static void little_memory_is_enough(void **state)
 }
 
 /* The old data is untouched, and the error gives the required size. */
-static void oversized_image_of_known_size_is_refused_at_once(void **state)
+TEST(oversized_image_of_known_size_is_refused_at_once)
 {
     struct t_device d;
     char *image = t_image_new(DEVICE_BYTES + 1, false), *garbage = malloc(DEVICE_BYTES);
     const struct t_reply reply = {.body = image, .len = DEVICE_BYTES + 1};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
@@ -248,13 +243,12 @@ static void oversized_image_of_known_size_is_refused_at_once(void **state)
 }
 
 /* The server reports no length, so the fill fails when the data no longer fits. */
-static void oversized_image_of_unknown_size_fails_later(void **state)
+TEST(oversized_image_of_unknown_size_fails_later)
 {
     struct t_device d;
     char *image = t_image_new(DEVICE_BYTES + 1, false);
     const struct t_reply reply = {.body = image, .len = DEVICE_BYTES + 1, .chunked = true};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
@@ -268,12 +262,11 @@ static void oversized_image_of_unknown_size_fails_later(void **state)
     free(image);
 }
 
-static void a_held_device_is_busy(void **state)
+TEST(a_held_device_is_busy)
 {
     struct t_device d;
     const struct t_reply reply = {.body = "\x9c", .len = 1};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     int held = open(d.path, O_RDONLY | O_EXCL | O_CLOEXEC);
@@ -299,38 +292,14 @@ static void *let_go(void *arg)
     return NULL;
 }
 
-/* The device of a killed process stays busy until the kernel has ended its requests. */
-static void a_device_is_waited_for_briefly(void **state)
-{
-    const struct t_reply reply = {.body = "\x9c", .len = 1};
-    struct t_device d;
-    pthread_t thread;
-
-    (void)state;
-    if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip_without("a loop device");
-    int held = open(d.path, O_RDONLY | O_EXCL | O_CLOEXEC);
-    assert_true(held >= 0);
-    struct t_server *s = t_server_start(&reply, 1);
-    struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
-    struct t_fill t;
-
-    assert_int_equal(pthread_create(&thread, NULL, let_go, &held), 0);
-    t_fill_run(&t, &spec, DC_OK);
-    pthread_join(thread, NULL);
-    t_server_stop(s);
-    t_device_close(&d);
-}
-
 /*
  * The kernel tears down the io_uring after the process exits, and holds the device until then.
  */
-static void a_killed_fill_lets_go_of_its_device(void **state)
+TEST(a_killed_fill_lets_go_of_its_device)
 {
     enum { LEN = 64 * 1024 * 1024, ROUNDS = 5 };
     struct t_device d;
 
-    (void)state;
     if (!t_device_open(&d, LEN, 512))
         skip_without("a loop device");
     char *image = t_image_new(LEN, false);
@@ -357,13 +326,34 @@ static void a_killed_fill_lets_go_of_its_device(void **state)
     free(image);
 }
 
-static void a_read_only_device_fails(void **state)
+/* The device of a killed process stays busy until the kernel has ended its requests. */
+TEST(a_device_is_waited_for_briefly)
+{
+    const struct t_reply reply = {.body = "\x9c", .len = 1};
+    struct t_device d;
+    pthread_t thread;
+
+    if (!t_device_open(&d, DEVICE_BYTES, 512))
+        skip_without("a loop device");
+    int held = open(d.path, O_RDONLY | O_EXCL | O_CLOEXEC);
+    assert_true(held >= 0);
+    struct t_server *s = t_server_start(&reply, 1);
+    struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
+    struct t_fill t;
+
+    assert_int_equal(pthread_create(&thread, NULL, let_go, &held), 0);
+    t_fill_run(&t, &spec, DC_OK);
+    pthread_join(thread, NULL);
+    t_server_stop(s);
+    t_device_close(&d);
+}
+
+TEST(a_read_only_device_fails)
 {
     struct t_device d;
     const struct t_reply reply = {.body = "\x9c", .len = 1};
     int on = 1;
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     assert_int_equal(ioctl(d.fd, BLKROSET, &on), 0);
@@ -378,14 +368,13 @@ static void a_read_only_device_fails(void **state)
     t_device_close(&d);
 }
 
-static void cancelling_takes_less_than_a_second(void **state)
+TEST(cancelling_takes_less_than_a_second)
 {
     struct t_device d;
     char *image = t_image_new(4 * DC_MIB, false);
     const struct t_reply reply = {
         .body = image, .len = 4 * DC_MIB, .stall = true, .stall_after = 3 * DC_MIB};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
@@ -410,13 +399,12 @@ static void cancelling_takes_less_than_a_second(void **state)
     free(image);
 }
 
-static void cancelling_works_at_any_loop_iteration(void **state)
+TEST(cancelling_works_at_any_loop_iteration)
 {
     struct t_device d;
     char *image = t_image_new(3 * DC_MIB, false);
     const struct t_reply reply = {.body = image, .len = 3 * DC_MIB};
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
         skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
@@ -442,14 +430,13 @@ static void cancelling_works_at_any_loop_iteration(void **state)
 }
 
 /* The target is a file on a file system that is smaller than the image. */
-static void a_full_file_system_is_reported(void **state)
+TEST(a_full_file_system_is_reported)
 {
     char dir[] = "/var/tmp/decant-full-XXXXXX", path[64];
     char *image = t_image_new(3 * DC_MIB, false);
     const struct t_reply reply = {.body = image, .len = 3 * DC_MIB};
     struct t_fill t;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/disk.img", dir);
     if (unshare(CLONE_NEWNS) != 0 ||
@@ -466,27 +453,4 @@ static void a_full_file_system_is_reported(void **state)
     assert_int_equal(umount(dir), 0);
     rmdir(dir);
     free(image);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_image_size_fills_512_byte_blocks),
-        cmocka_unit_test(any_image_size_fills_4096_byte_blocks),
-        cmocka_unit_test(any_fragment_size_fills_the_device),
-        cmocka_unit_test(image_of_zeros_fills_the_device),
-        cmocka_unit_test(tail_is_zeroed_in_pieces_unless_it_is_known_to_be_zero),
-        cmocka_unit_test(zeroing_ends_at_the_limit_or_with_the_image),
-        cmocka_unit_test(little_memory_is_enough),
-        cmocka_unit_test(oversized_image_of_known_size_is_refused_at_once),
-        cmocka_unit_test(oversized_image_of_unknown_size_fails_later),
-        cmocka_unit_test(a_held_device_is_busy),
-        cmocka_unit_test(a_killed_fill_lets_go_of_its_device),
-        cmocka_unit_test(a_device_is_waited_for_briefly),
-        cmocka_unit_test(a_read_only_device_fails),
-        cmocka_unit_test(cancelling_takes_less_than_a_second),
-        cmocka_unit_test(cancelling_works_at_any_loop_iteration),
-        cmocka_unit_test(a_full_file_system_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "lib/flat_make.h"
+#include "lib/test.h"
 #include "source/push_source.h"
 
 #define ETAG "\"v1\""
@@ -32,7 +33,7 @@ static void disk_is_there(const char *path, const char *disk, size_t bytes)
     free(got);
 }
 
-static void footers_are_left_out(void **state)
+TEST_WITH(footers_are_left_out, t_place_open, t_place_close)
 {
     static const struct {
         const char *what, *blocks;
@@ -112,7 +113,7 @@ static void *send_all(void *arg)
 }
 
 /* An upload cannot seek back, whether or not its length is known. */
-static void uploads_end_before_the_footer(void **state)
+TEST_WITH(uploads_end_before_the_footer, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
 
@@ -147,7 +148,7 @@ static void uploads_end_before_the_footer(void **state)
 }
 
 /* A raw image that begins with a fixed VHD, such as a disk to which a VHD was written. */
-static void footers_inside_are_data(void **state)
+TEST_WITH(footers_inside_are_data, t_place_open, t_place_close)
 {
     const struct t_flat_ways layout = {
         .format = T_VHD_FIXED, .blocks = "ab", .block_bytes = DC_MIB};
@@ -173,7 +174,7 @@ static void footers_inside_are_data(void **state)
     t_flat_free(&f);
 }
 
-static void a_missing_footer_is_reported(void **state)
+TEST_WITH(a_missing_footer_is_reported, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
 
@@ -192,18 +193,4 @@ static void a_missing_footer_is_reported(void **state)
         assert_non_null(strstr(t.err.msg, "the source is raw, expected vhd"));
         t_server_stop(s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(footers_are_left_out, t_place_open, t_place_close),
-        cmocka_unit_test_setup_teardown(uploads_end_before_the_footer, t_place_open,
-                                        t_place_close),
-        cmocka_unit_test_setup_teardown(footers_inside_are_data, t_place_open, t_place_close),
-        cmocka_unit_test_setup_teardown(a_missing_footer_is_reported, t_place_open,
-                                        t_place_close),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,11 +16,12 @@
 #include "lib/fault.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define BYTES T_PLACE_BYTES
 #define ETAG  "\"v1\""
 
-static void http_statuses_map_to_error_kinds(void **state)
+TEST_WITH(http_statuses_map_to_error_kinds, t_place_open, t_place_close)
 {
     static const struct {
         int status;
@@ -44,7 +45,7 @@ static void http_statuses_map_to_error_kinds(void **state)
     }
 }
 
-static void wrong_or_missing_content_length_is_handled(void **state)
+TEST_WITH(wrong_or_missing_content_length_is_handled, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {.body = p->image, .len = BYTES, .etag = ETAG};
@@ -71,7 +72,7 @@ static void wrong_or_missing_content_length_is_handled(void **state)
 }
 
 /* A body that the server compressed in transit is not the stored file. */
-static void a_content_encoded_response_is_refused(void **state)
+TEST_WITH(a_content_encoded_response_is_refused, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {
@@ -89,7 +90,7 @@ static void a_content_encoded_response_is_refused(void **state)
     t_server_stop(s);
 }
 
-static void not_an_image_is_refused_by_name(void **state)
+TEST_WITH(not_an_image_is_refused_by_name, t_place_open, t_place_close)
 {
     static const struct {
         const char *head;
@@ -115,7 +116,7 @@ static void not_an_image_is_refused_by_name(void **state)
     }
 }
 
-static void checksum_is_validated_and_compared(void **state)
+TEST_WITH(checksum_is_validated_and_compared, t_place_open, t_place_close)
 {
     static const struct {
         const char *checksum;
@@ -171,7 +172,7 @@ static void old_content(const char *path, size_t len)
     free(old);
 }
 
-static void files_get_the_size_they_should(void **state)
+TEST_WITH(files_get_the_size_they_should, t_place_open, t_place_close)
 {
     static const struct {
         const char *name;
@@ -213,7 +214,7 @@ static void files_get_the_size_they_should(void **state)
     }
 }
 
-static void a_file_is_a_source_too(void **state)
+TEST_WITH(a_file_is_a_source_too, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     char from[112];
@@ -240,7 +241,7 @@ static void a_file_is_a_source_too(void **state)
 }
 
 /* Fails each allocation in turn. Each run must report an error without a leak or crash. */
-static void every_failed_allocation_is_handled(void **state)
+TEST_WITH(every_failed_allocation_is_handled, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {.body = p->image, .len = BYTES, .etag = ETAG};
@@ -273,20 +274,4 @@ static void every_failed_allocation_is_handled(void **state)
     }
     assert_true(t_same(p->path, p->image, BYTES, BYTES));
     t_server_stop(s);
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
-    const struct CMUnitTest tests[] = {
-        TEST(http_statuses_map_to_error_kinds),
-        TEST(wrong_or_missing_content_length_is_handled),
-        TEST(a_content_encoded_response_is_refused),
-        TEST(not_an_image_is_refused_by_name),
-        TEST(checksum_is_validated_and_compared),
-        TEST(files_get_the_size_they_should),
-        TEST(a_file_is_a_source_too),
-        TEST(every_failed_allocation_is_handled),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

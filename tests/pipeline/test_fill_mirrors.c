@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "pipeline/share_fixture.h"
 
@@ -121,7 +122,7 @@ static void all_mirrors_make_one_file(const struct t_place *p, const void *body,
     }
 }
 
-static void a_download_resumes_from_another_mirror(void **state)
+TEST_WITH(a_download_resumes_from_another_mirror, t_place_open, t_place_close)
 {
     static const char *const options[] = {"", "-c"};
     const struct t_place *p = *state;
@@ -142,7 +143,7 @@ static void a_download_resumes_from_another_mirror(void **state)
  * The second mirror has a different file of the same size, so the whole file is requested from
  * the third.
  */
-static void a_checksum_detects_data_from_differing_mirrors(void **state)
+TEST_WITH(a_checksum_detects_data_from_differing_mirrors, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     char want[DC_DIGEST_TEXT];
@@ -163,7 +164,7 @@ static void a_checksum_detects_data_from_differing_mirrors(void **state)
 }
 
 /* After a change of mirror, the journal belongs to no version, so the next run ignores it. */
-static void after_a_move_a_restart_begins_anew(void **state)
+TEST_WITH(after_a_move_a_restart_begins_anew, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     uint64_t end = dc_clock_ns() + 20 * DC_NS_PER_S;
@@ -194,12 +195,11 @@ static void after_a_move_a_restart_begins_anew(void **state)
     t_server_stop(web);
 }
 
-static void a_shared_download_resumes_from_another_mirror(void **state)
+TEST(a_shared_download_resumes_from_another_mirror)
 {
     enum { MEMBERS = 3 };
     char want[DC_DIGEST_TEXT];
 
-    (void)state;
     digest_of(image, BYTES, want);
     for (int i = 0; i < 2; i++) {
         struct t_reply script[MIRRORS];
@@ -219,12 +219,5 @@ static void a_shared_download_resumes_from_another_mirror(void **state)
 
 int main(void)
 {
-#define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
-    const struct CMUnitTest tests[] = {
-        TEST(a_download_resumes_from_another_mirror),
-        TEST(a_checksum_detects_data_from_differing_mirrors),
-        TEST(after_a_move_a_restart_begins_anew),
-        cmocka_unit_test(a_shared_download_resumes_from_another_mirror),
-    };
-    return cmocka_run_group_tests(tests, images_make, images_free);
+    return t_run_tests(images_make, images_free);
 }

@@ -17,6 +17,7 @@
 #include "lib/image.h"
 #include "lib/pack.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES  (3 * DC_MIB + 777)
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -67,12 +68,11 @@ static void fill_device(struct t_device *d, const struct t_packed *p, const char
     t_server_stop(s);
 }
 
-static void every_compression_fills_a_device(void **state)
+TEST(every_compression_fills_a_device)
 {
     char *image = t_image_new(IMAGE_BYTES, true);
     struct t_device d;
 
-    (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512)) {
         free(image);
         skip_without("a loop device");
@@ -133,7 +133,7 @@ static void fill_file(const struct place *p, const struct t_packed *packed, uint
 }
 
 /* The format of the decompressed data is checked before the target is touched. */
-static void unsupported_inner_format_is_refused_by_name(void **state)
+TEST_WITH(unsupported_inner_format_is_refused_by_name, place_open, place_close)
 {
     static char cpio[1024] = "070701", qed[64] = "QED", page[] = "<!DOCTYPE html><html>";
     static const struct {
@@ -164,7 +164,7 @@ static void unsupported_inner_format_is_refused_by_name(void **state)
     }
 }
 
-static void at_most_two_compression_layers_are_accepted(void **state)
+TEST_WITH(at_most_two_compression_layers_are_accepted, place_open, place_close)
 {
     struct t_packed layer[3] = {0};
     const struct place *p = *state;
@@ -182,7 +182,7 @@ static void at_most_two_compression_layers_are_accepted(void **state)
         free(layer[i].data);
 }
 
-static void size_and_memory_limits_are_enforced(void **state)
+TEST_WITH(size_and_memory_limits_are_enforced, place_open, place_close)
 {
     char *image = t_image_new(IMAGE_BYTES, true);
     const struct place *p = *state;
@@ -214,7 +214,7 @@ static void size_and_memory_limits_are_enforced(void **state)
 }
 
 /* This includes the allocations that libbz2 makes through our allocator. */
-static void every_failed_allocation_is_handled(void **state)
+TEST_WITH(every_failed_allocation_is_handled, place_open, place_close)
 {
     const struct place *p = *state;
     char image[8192] = "an image";
@@ -249,17 +249,4 @@ static void every_failed_allocation_is_handled(void **state)
         free(inner.data);
         free(outer.data);
     }
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, place_open, place_close)
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_compression_fills_a_device),
-        TEST(unsupported_inner_format_is_refused_by_name),
-        TEST(at_most_two_compression_layers_are_accepted),
-        TEST(size_and_memory_limits_are_enforced),
-        TEST(every_failed_allocation_is_handled),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

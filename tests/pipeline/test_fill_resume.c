@@ -12,13 +12,14 @@
 #include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define BYTES T_PLACE_BYTES
 #define ETAG  "\"v1\""
 #define DATE  "Mon, 01 Jan 2024 00:00:00 GMT"
 #define LATER "Mon, 01 Jan 2024 00:01:00 GMT"
 
-static void a_broken_download_resumes(void **state)
+TEST_WITH(a_broken_download_resumes, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     static const char *const etag[] = {ETAG, NULL, "W/\"weak\""};
@@ -45,7 +46,7 @@ static void a_broken_download_resumes(void **state)
 }
 
 /* The server ignores the range, but the file is the same, so its first bytes are skipped. */
-static void a_server_without_ranges_is_read_again(void **state)
+TEST_WITH(a_server_without_ranges_is_read_again, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {
@@ -75,7 +76,7 @@ static char *t_copy_changed(const char *image)
     return other;
 }
 
-static void a_changed_source_is_never_mixed(void **state)
+TEST_WITH(a_changed_source_is_never_mixed, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {
@@ -114,7 +115,7 @@ static void a_changed_source_is_never_mixed(void **state)
     assert_non_null(strstr(t.err.msg, "gave up after 7 tries"));
 }
 
-static void download_starts_over_without_a_validator(void **state)
+TEST_WITH(download_starts_over_without_a_validator, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {.body = p->image, .len = BYTES};
@@ -132,7 +133,7 @@ static void download_starts_over_without_a_validator(void **state)
     }
 }
 
-static void a_busy_server_is_asked_again(void **state)
+TEST_WITH(a_busy_server_is_asked_again, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply script[] = {
@@ -152,7 +153,7 @@ static void a_busy_server_is_asked_again(void **state)
  * A chunked response has no length. The next response must give the total, because it may not
  * contain all of the rest.
  */
-static void the_end_is_known_after_a_break(void **state)
+TEST_WITH(the_end_is_known_after_a_break, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply base = {.body = p->image, .len = BYTES, .etag = ETAG};
@@ -168,7 +169,7 @@ static void the_end_is_known_after_a_break(void **state)
 }
 
 /* Checks the requests after a broken connection, and that progress resets the retry count. */
-static void a_slow_connection_is_not_abandoned(void **state)
+TEST_WITH(a_slow_connection_is_not_abandoned, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     enum { EACH = DC_MIB + 1, BREAKS = 9 };
@@ -193,19 +194,4 @@ static void a_slow_connection_is_not_abandoned(void **state)
     assert_non_null(strstr(second, "\r\nIf-Range: " ETAG "\r\n"));
     t_server_stop(s);
     free(image);
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
-    const struct CMUnitTest tests[] = {
-        TEST(a_broken_download_resumes),
-        TEST(a_server_without_ranges_is_read_again),
-        TEST(a_changed_source_is_never_mixed),
-        TEST(download_starts_over_without_a_validator),
-        TEST(a_busy_server_is_asked_again),
-        TEST(the_end_is_known_after_a_break),
-        TEST(a_slow_connection_is_not_abandoned),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,6 +15,7 @@
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 static bool has_own_names;
 
@@ -57,37 +58,29 @@ static void fill_from(const struct t_place *p, const char *host, const char *ns,
     t_server_stop(s);
 }
 
-static void service_takes_precedence_over_the_host_name(void **state)
+TEST_WITH(service_takes_precedence_over_the_host_name, t_place_open, t_place_close)
 {
     fill_from(*state, "disks", "shop", DC_OK);
     fill_from(*state, "disks", "other", DC_DENIED);
 }
 
-static void without_a_service_the_host_is_as_typed(void **state)
+TEST_WITH(without_a_service_the_host_is_as_typed, t_place_open, t_place_close)
 {
     fill_from(*state, "files", "other", DC_OK);
 }
 
-static void the_address_policy_holds_for_the_service(void **state)
+TEST_WITH(the_address_policy_holds_for_the_service, t_place_open, t_place_close)
 {
     fill_from(*state, "files", "shop", DC_DENIED);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, t_place_open, t_place_close)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(service_takes_precedence_over_the_host_name),
-        TEST(without_a_service_the_host_is_as_typed),
-        TEST(the_address_policy_holds_for_the_service),
-    };
-
     (void)setenv("no_proxy", "*", 1);
     has_own_names = unshare(CLONE_NEWNS) == 0 &&
                     mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) == 0 &&
                     replace_file("/etc/nsswitch.conf", "hosts: files\n") &&
                     replace_file("/etc/hosts", "127.0.0.1 disks.shop.svc files\n"
                                                "127.0.0.2 disks files.shop.svc\n");
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "lib/pack.h"
 #include "lib/qcow2_make.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 #define BYTES (8 * DC_MIB + 777)
 
@@ -18,12 +19,11 @@ static char *image;
 
 /* --- One download --- */
 
-static void simultaneous_fills_share_one_download(void **state)
+TEST(simultaneous_fills_share_one_download)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     t_share_start_all(&s, T_MEMBERS, 0);
     t_share_wait(&s);
@@ -53,21 +53,19 @@ static void staggered(int gap_ms)
     t_share_close(&s);
 }
 
-static void staggered_fills_share_one_download(void **state)
+TEST(staggered_fills_share_one_download)
 {
-    (void)state;
     staggered(5);
     staggered(20);
     staggered(50);
 }
 
-static void fills_can_join_while_the_leader_flushes(void **state)
+TEST(fills_can_join_while_the_leader_flushes)
 {
     struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
     unsigned n = 1;
 
-    (void)state;
     r.pace_ms = 12;
     t_share_open(&s, &r, 1);
     t_share_start(&s, 0);
@@ -113,9 +111,8 @@ static void mixed(unsigned leader_block, size_t leader_bytes, enum dc_engine eng
     t_share_close(&s);
 }
 
-static void different_targets_and_engines_share_a_download(void **state)
+TEST(different_targets_and_engines_share_a_download)
 {
-    (void)state;
     mixed(512, BYTES / 512 * 512 + 512, DC_ENGINE_AUTO);
     mixed(512, 20 * DC_MIB + 512, DC_ENGINE_THREADS);
     mixed(4096, 20 * DC_MIB, DC_ENGINE_AUTO);
@@ -141,22 +138,20 @@ static void formats(const void *served, size_t len, const char *want, size_t wan
     t_share_close(&s);
 }
 
-static void gzip_download_is_shared(void **state)
+TEST(gzip_download_is_shared)
 {
     struct t_packed p = {0};
 
-    (void)state;
     t_pack_gzip(&p, image, BYTES);
     formats(p.data, p.len, image, BYTES, 0);
     formats(p.data, p.len, image, BYTES, 10);
     free(p.data);
 }
 
-static void qcow2_download_is_shared(void **state)
+TEST(qcow2_download_is_shared)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, T_QCOW2_VERSION_3, 16, false, 8 * DC_MIB);
     for (uint64_t i = 0; i < 128; i += i % 7 ? 1 : 2)
         t_qcow2_data(&q, i, t_qcow2_alloc(&q, 1), (unsigned)i);
@@ -171,22 +166,20 @@ static void qcow2_download_is_shared(void **state)
     t_qcow2_free(&q);
 }
 
-static void tiny_download_is_shared(void **state)
+TEST(tiny_download_is_shared)
 {
     static const size_t sizes[] = {1, 511, 512, 4096, 4097, 65536, 70000};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++)
         formats(image, sizes[i], image, sizes[i], 0);
 }
 
 /* This includes fills that join late. */
-static void each_sharing_fill_gets_the_digest_and_a_read_back(void **state)
+TEST(each_sharing_fill_gets_the_digest_and_a_read_back)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     for (unsigned i = 0; i < 4; i++) {
         s.member[i].spec.verify = true;
@@ -211,13 +204,12 @@ static void each_sharing_fill_gets_the_digest_and_a_read_back(void **state)
 
 /* --- Fills that do not share --- */
 
-static void fills_with_different_requests_do_not_share(void **state)
+TEST(fills_with_different_requests_do_not_share)
 {
     static const char *const headers[] = {"X-Key: other", NULL};
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     s.member[1].spec.source.headers = headers;
     s.member[2].spec.source.user = "somebody";
@@ -237,12 +229,11 @@ static void fills_with_different_requests_do_not_share(void **state)
     t_share_close(&s);
 }
 
-static void consecutive_fills_download_separately(void **state)
+TEST(consecutive_fills_download_separately)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     for (unsigned i = 0; i < 3; i++) {
         t_share_start(&s, i);
@@ -254,14 +245,13 @@ static void consecutive_fills_download_separately(void **state)
 }
 
 /* The agent sets a fill's share of its rate limit after the fill has started. */
-static void a_later_rate_limit_applies_to_the_objects_of_a_chain(void **state)
+TEST(a_later_rate_limit_applies_to_the_objects_of_a_chain)
 {
     dc_autobuf struct dc_buf index = DC_BUF(1024);
     struct t_packed object = {0};
     char sha256[DC_SHA256_HEX];
     struct t_share s;
 
-    (void)state;
     t_pack_gzip(&object, image, BYTES);
     assert_int_equal(dc_sha256_hex(object.data, object.len, sha256, &(struct dc_err){0}), 0);
     assert_true(dc_buf_addf(&index, "decant-chain 1\nobject %zu d.gz\n0 0 %zu %s\nend\n",
@@ -302,19 +292,5 @@ static int unmake(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(simultaneous_fills_share_one_download),
-        cmocka_unit_test(staggered_fills_share_one_download),
-        cmocka_unit_test(fills_can_join_while_the_leader_flushes),
-        cmocka_unit_test(different_targets_and_engines_share_a_download),
-        cmocka_unit_test(gzip_download_is_shared),
-        cmocka_unit_test(qcow2_download_is_shared),
-        cmocka_unit_test(tiny_download_is_shared),
-        cmocka_unit_test(each_sharing_fill_gets_the_digest_and_a_read_back),
-        cmocka_unit_test(fills_with_different_requests_do_not_share),
-        cmocka_unit_test(consecutive_fills_download_separately),
-        cmocka_unit_test(a_later_rate_limit_applies_to_the_objects_of_a_chain),
-    };
-
-    return cmocka_run_group_tests_name("fill_share", tests, make, unmake);
+    return t_run_tests(make, unmake);
 }

@@ -10,36 +10,17 @@
 #include <string.h>
 
 #include "lib/pack.h"
+#include "lib/test.h"
 
 #define BYTES (8 * DC_MIB + 777)
 
 static char *image;
 
-static void all_sharing_fills_report_a_stall(void **state)
-{
-    struct t_reply r = t_share_reply(image, BYTES);
-    struct t_share s;
-
-    (void)state;
-    r.hold_after = BYTES / 2;
-    t_share_open(&s, &r, 1);
-    t_share_start(&s, 0);
-    t_share_start(&s, 1);
-    for (int i = 0; i < 200 && !s.member[1].progress.waits[0]; i++)
-        t_share_turn(&s, 100);
-    assert_non_null(strstr(s.member[1].progress.waits, "has sent nothing"));
-    t_share_wait(&s);
-    t_share_check_all(&s, 2, image, BYTES);
-    t_share_sent_once(&s, BYTES);
-    t_share_close(&s);
-}
-
-static void cancelled_follower_does_not_affect_the_others(void **state)
+TEST(cancelled_follower_does_not_affect_the_others)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     t_share_start_all(&s, 4, 0);
     t_share_until(&s, 2, 2 * DC_MIB);
@@ -83,9 +64,8 @@ static void leader_cancelled(uint64_t at)
     t_share_close(&s);
 }
 
-static void followers_continue_after_the_leader_is_cancelled(void **state)
+TEST(followers_continue_after_the_leader_is_cancelled)
 {
-    (void)state;
     leader_cancelled(0);
     leader_cancelled(2 * DC_MIB);
     leader_cancelled(6 * DC_MIB);
@@ -109,12 +89,11 @@ static struct t_member *reader(struct t_share *s, unsigned n)
     return NULL;
 }
 
-static void last_fill_completes_after_each_leader_is_cancelled(void **state)
+TEST(last_fill_completes_after_each_leader_is_cancelled)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     t_share_start_all(&s, 6, 0);
     t_server_go(s.web);
@@ -139,12 +118,11 @@ static void last_fill_completes_after_each_leader_is_cancelled(void **state)
     t_share_close(&s);
 }
 
-static void all_sharing_fills_can_be_cancelled(void **state)
+TEST(all_sharing_fills_can_be_cancelled)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
     struct t_share s;
 
-    (void)state;
     t_share_open(&s, &r, 1);
     t_share_start_all(&s, T_MEMBERS, 0);
     t_share_until(&s, 0, 2 * DC_MIB);
@@ -175,11 +153,10 @@ static void too_small(unsigned which, const void *body, size_t len)
     t_share_close(&s);
 }
 
-static void too_small_target_fails_only_its_own_fill(void **state)
+TEST(too_small_target_fails_only_its_own_fill)
 {
     struct t_packed p = {0};
 
-    (void)state;
     t_pack_gzip(&p, image, BYTES); /* the size of compressed data is only known as it arrives */
     for (unsigned i = 0; i < 3; i += 2) {
         too_small(i, image, BYTES);
@@ -205,18 +182,35 @@ static void source_fails(const struct t_reply *r, const char *checksum, enum dc_
     t_share_close(&s);
 }
 
-static void source_failure_ends_all_sharing_fills(void **state)
+TEST(source_failure_ends_all_sharing_fills)
 {
     static const char wrong[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
     struct t_reply r = t_share_reply(image, BYTES);
 
-    (void)state;
     source_fails(&r, wrong, DC_CORRUPT);
     r.status = 404;
     source_fails(&r, NULL, DC_NOT_FOUND);
     r.status = 403;
     source_fails(&r, NULL, DC_DENIED);
+}
+
+TEST(all_sharing_fills_report_a_stall)
+{
+    struct t_reply r = t_share_reply(image, BYTES);
+    struct t_share s;
+
+    r.hold_after = BYTES / 2;
+    t_share_open(&s, &r, 1);
+    t_share_start(&s, 0);
+    t_share_start(&s, 1);
+    for (int i = 0; i < 200 && !s.member[1].progress.waits[0]; i++)
+        t_share_turn(&s, 100);
+    assert_non_null(strstr(s.member[1].progress.waits, "has sent nothing"));
+    t_share_wait(&s);
+    t_share_check_all(&s, 2, image, BYTES);
+    t_share_sent_once(&s, BYTES);
+    t_share_close(&s);
 }
 
 static int make(void **state)
@@ -235,15 +229,5 @@ static int unmake(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cancelled_follower_does_not_affect_the_others),
-        cmocka_unit_test(followers_continue_after_the_leader_is_cancelled),
-        cmocka_unit_test(last_fill_completes_after_each_leader_is_cancelled),
-        cmocka_unit_test(all_sharing_fills_can_be_cancelled),
-        cmocka_unit_test(too_small_target_fails_only_its_own_fill),
-        cmocka_unit_test(source_failure_ends_all_sharing_fills),
-        cmocka_unit_test(all_sharing_fills_report_a_stall),
-    };
-
-    return cmocka_run_group_tests_name("fill_share_ends", tests, make, unmake);
+    return t_run_tests(make, unmake);
 }

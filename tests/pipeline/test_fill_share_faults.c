@@ -8,6 +8,7 @@
  * read (to share)          that follower reads for itself   -
  * write that hangs         all wait: it is the reader's     passed over, and served later
  */
+#include "lib/test.h"
 #include "pipeline/share_fixture.h"
 
 #include <errno.h>
@@ -122,9 +123,8 @@ static void write_fails(unsigned which, enum call call, int after)
     t_share_close(&s);
 }
 
-static void failed_write_ends_only_its_own_fill(void **state)
+TEST(failed_write_ends_only_its_own_fill)
 {
-    (void)state;
     for (unsigned which = 0; which < 3; which += 2) {
         write_fails(which, CALL_WRITE, 0);
         write_fails(which, CALL_WRITE, 20);
@@ -132,20 +132,18 @@ static void failed_write_ends_only_its_own_fill(void **state)
 }
 
 /* The flush fails at a checkpoint, or at the end. */
-static void failed_flush_ends_only_its_own_fill(void **state)
+TEST(failed_flush_ends_only_its_own_fill)
 {
-    (void)state;
     write_fails(2, CALL_FLUSH, 0);
     write_fails(0, CALL_FLUSH, 0);
 }
 
 /* A late follower cannot copy the missed data from the leader's target. */
-static void follower_recovers_if_the_leaders_target_is_unreadable(void **state)
+TEST(follower_recovers_if_the_leaders_target_is_unreadable)
 {
     struct t_reply r;
     struct t_share s;
 
-    (void)state;
     scene_open(&s, &r, 3);
     r.hold_after = BYTES - DC_MIB;
     spoil(&s, 0, CALL_READ, 0);
@@ -162,12 +160,11 @@ static void follower_recovers_if_the_leaders_target_is_unreadable(void **state)
     t_share_close(&s);
 }
 
-static void failed_catch_up_write_ends_only_its_own_fill(void **state)
+TEST(failed_catch_up_write_ends_only_its_own_fill)
 {
     struct t_reply r;
     struct t_share s;
 
-    (void)state;
     scene_open(&s, &r, 3);
     r.hold_after = BYTES - DC_MIB;
     t_share_start_all(&s, 2, 0);
@@ -181,12 +178,11 @@ static void failed_catch_up_write_ends_only_its_own_fill(void **state)
     t_share_close(&s);
 }
 
-static void hanging_write_does_not_stall_the_other_fills(void **state)
+TEST(hanging_write_does_not_stall_the_other_fills)
 {
     struct t_reply r;
     struct t_share s;
 
-    (void)state;
     scene_open(&s, &r, 0);
     faulty.nap_ms = 60000;
     faulty.times = 4; /* block all threads of the sink, or the others would do the work */
@@ -207,12 +203,11 @@ static void hanging_write_does_not_stall_the_other_fills(void **state)
     t_share_close(&s);
 }
 
-static void hanging_flush_does_not_stall_the_other_fills(void **state)
+TEST(hanging_flush_does_not_stall_the_other_fills)
 {
     struct t_reply r;
     struct t_share s;
 
-    (void)state;
     scene_open(&s, &r, 8); /* two seconds: there is a checkpoint in the middle */
     faulty.nap_ms = 4000;
     spoil(&s, 1, CALL_FLUSH, 0);
@@ -244,14 +239,5 @@ static int unmake(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(failed_write_ends_only_its_own_fill),
-        cmocka_unit_test(failed_flush_ends_only_its_own_fill),
-        cmocka_unit_test(follower_recovers_if_the_leaders_target_is_unreadable),
-        cmocka_unit_test(failed_catch_up_write_ends_only_its_own_fill),
-        cmocka_unit_test(hanging_write_does_not_stall_the_other_fills),
-        cmocka_unit_test(hanging_flush_does_not_stall_the_other_fills),
-    };
-
-    return cmocka_run_group_tests_name("fill_share_faults", tests, make, unmake);
+    return t_run_tests(make, unmake);
 }

@@ -12,6 +12,7 @@
 
 #include "base/time/clock.h"
 #include "fill/journal.h"
+#include "lib/test.h"
 
 #define BYTES (40 * DC_MIB + 777)
 #define MOST  (24 * DC_MIB)
@@ -93,24 +94,21 @@ static void all_go_on(const char *checksum, unsigned first)
     t_share_close(&s);
 }
 
-static void all_sharing_fills_resume(void **state)
+TEST(all_sharing_fills_resume)
 {
-    (void)state;
     all_go_on(NULL, 7);
 }
 
-static void digest_resumes_in_a_former_follower(void **state)
+TEST(digest_resumes_in_a_former_follower)
 {
-    (void)state;
     all_go_on("sha256", 3);
 }
 
-static void only_fill_with_a_journal_leads_although_it_starts_last(void **state)
+TEST(only_fill_with_a_journal_leads_although_it_starts_last)
 {
     struct t_reply r;
     struct t_share s;
 
-    (void)state;
     scene_open(&s, &r, 2);
     for (unsigned i = 0; i < 4; i++)
         t_share_start(&s, i);
@@ -130,13 +128,12 @@ static void only_fill_with_a_journal_leads_although_it_starts_last(void **state)
     t_share_close(&s);
 }
 
-static void changed_image_restarts_all_sharing_fills(void **state)
+TEST(changed_image_restarts_all_sharing_fills)
 {
     char *other = t_image_new(BYTES, true);
     struct t_reply r[2];
     struct t_share s;
 
-    (void)state;
     r[1] = t_share_reply(other, BYTES);
     r[1].etag = "\"two\"";
     r[0] = t_share_reply(image, BYTES);
@@ -159,7 +156,7 @@ static void changed_image_restarts_all_sharing_fills(void **state)
  * Up to version 0.3.0, a follower that had not caught up recorded ranges with a gap, and a digest
  * that included the gap. The gap then changes behind equal headers.
  */
-static void old_journal_with_a_gap_does_not_resume_the_digest(void **state)
+TEST(old_journal_with_a_gap_does_not_resume_the_digest)
 {
     char *other = memcpy(malloc(BYTES), image, BYTES), hex[DC_SHA256_HEX];
     struct t_reply r[2] = {t_share_reply(image, BYTES), t_share_reply(other, BYTES)};
@@ -168,7 +165,6 @@ static void old_journal_with_a_gap_does_not_resume_the_digest(void **state)
     struct t_share s;
     bool found = false;
 
-    (void)state;
     other[DC_MIB + 5] ^= 1;
     r[0].hold_after = MOST + DC_MIB;
     t_share_open(&s, r, 2);
@@ -208,13 +204,5 @@ static int unmake(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_sharing_fills_resume),
-        cmocka_unit_test(digest_resumes_in_a_former_follower),
-        cmocka_unit_test(only_fill_with_a_journal_leads_although_it_starts_last),
-        cmocka_unit_test(changed_image_restarts_all_sharing_fills),
-        cmocka_unit_test(old_journal_with_a_gap_does_not_resume_the_digest),
-    };
-
-    return cmocka_run_group_tests_name("fill_share_resume", tests, make, unmake);
+    return t_run_tests(make, unmake);
 }

@@ -3,6 +3,7 @@
  * pipeline/test_fill_thin.c - on devices without a zeroing command, zeros are written only
  * where needed.
  */
+#include "lib/test.h"
 #include "pipeline/share_fixture.h"
 
 #include <stdlib.h>
@@ -53,12 +54,11 @@ static void leave_garbage(struct t_share *s, unsigned i, uint64_t from, uint64_t
     before[i] = t_device_written(d);
 }
 
-static void blank_volume_stays_thin_and_reads_as_zeros(void **state)
+TEST(blank_volume_stays_thin_and_reads_as_zeros)
 {
     const struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     open_scene(&s, &r);
     for (unsigned i = 0; i < 2; i++) {
         const struct dc_fill_spec spec = {
@@ -78,12 +78,11 @@ static void blank_volume_stays_thin_and_reads_as_zeros(void **state)
     t_share_close(&s);
 }
 
-static void holes_and_tail_stay_thin_in_all_sharing_fills(void **state)
+TEST(holes_and_tail_stay_thin_in_all_sharing_fills)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     r.hold_after = 6 * DC_MIB;
     open_scene(&s, &r);
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -110,12 +109,11 @@ static void holes_and_tail_stay_thin_in_all_sharing_fills(void **state)
  * Holes and tail are written although they read as zeros, by the leader, a follower and a late
  * member.
  */
-static void preallocation_writes_holes_and_tail(void **state)
+TEST(preallocation_writes_holes_and_tail)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     struct t_share s;
 
-    (void)state;
     r.hold_after = 6 * DC_MIB;
     open_scene(&s, &r);
     for (unsigned i = 0; i < MEMBERS; i++)
@@ -133,12 +131,11 @@ static void preallocation_writes_holes_and_tail(void **state)
     t_share_close(&s);
 }
 
-static void old_data_on_the_whole_device_is_overwritten(void **state)
+TEST(old_data_on_the_whole_device_is_overwritten)
 {
     const struct t_reply r = t_share_reply(image, BYTES - 777);
     struct t_share s;
 
-    (void)state;
     open_scene(&s, &r);
     for (unsigned i = 0; i < MEMBERS; i++)
         t_device_dirty(&s.member[i].device);
@@ -148,13 +145,12 @@ static void old_data_on_the_whole_device_is_overwritten(void **state)
     t_share_close(&s);
 }
 
-static void resumed_fill_stays_thin(void **state)
+TEST(resumed_fill_stays_thin)
 {
     struct t_reply r = t_share_reply(image, BYTES);
     const uint64_t end = dc_clock_ns() + 60 * DC_NS_PER_S;
     struct t_share s;
 
-    (void)state;
     r.hold_after = 6 * DC_MIB;
     open_scene(&s, &r);
     leave_garbage(&s, 0, 2 * DC_MIB, 8 * DC_MIB, 4);
@@ -176,13 +172,6 @@ static void resumed_fill_stays_thin(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blank_volume_stays_thin_and_reads_as_zeros),
-        cmocka_unit_test(holes_and_tail_stay_thin_in_all_sharing_fills),
-        cmocka_unit_test(preallocation_writes_holes_and_tail),
-        cmocka_unit_test(old_data_on_the_whole_device_is_overwritten),
-        cmocka_unit_test(resumed_fill_stays_thin),
-    };
     struct t_device first;
 
     if (!t_device_open_thin(&first, DC_MIB)) {
@@ -193,7 +182,7 @@ int main(void)
     image = t_image_new(BYTES, false);
     for (uint64_t at = 0; at < BYTES; at += 4 * DC_MIB)
         memset(image + at + DC_MIB, 0, 3 * DC_MIB);
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     free(image);
     return failed;
 }

@@ -18,6 +18,7 @@
 #include "base/time/clock.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "net/http.h"
 
 extern char **environ;
@@ -171,7 +172,7 @@ static struct dc_fill_spec spec_of(const struct tls *t, const char *ca)
         .target_path = t->target};
 }
 
-static void a_given_ca_is_trusted(void **state)
+TEST_WITH(a_given_ca_is_trusted, tls_open, tls_close)
 {
     const struct tls *t = *state;
     const struct dc_fill_spec spec = spec_of(t, t->pem);
@@ -181,7 +182,7 @@ static void a_given_ca_is_trusted(void **state)
     assert_true(t_same(t->target, t->image, BYTES, BYTES));
 }
 
-static void an_unknown_ca_is_refused(void **state)
+TEST_WITH(an_unknown_ca_is_refused, tls_open, tls_close)
 {
     const struct tls *t = *state;
     const struct dc_fill_spec spec = spec_of(t, NULL);
@@ -200,7 +201,7 @@ static void note_end(void *arg, int status, const struct dc_err *err)
 }
 
 /* Requests reuse the CA store of an earlier request only if they specify the same CAs. */
-static void trust_is_not_lent(void **state)
+TEST_WITH(trust_is_not_lent, tls_open, tls_close)
 {
     const struct tls *t = *state;
     const struct dc_source_spec spec = spec_of(t, NULL).source;
@@ -229,7 +230,28 @@ static void trust_is_not_lent(void **state)
     }
 }
 
-static void the_server_need_not_be_verified(void **state)
+/* An attacker on the network could otherwise replace the image. */
+TEST_WITH(http_does_not_follow_https, tls_open, tls_close)
+{
+    struct tls *t = *state;
+    struct dc_fill_spec spec = spec_of(t, t->pem);
+    struct t_fill f;
+
+    memcpy(strstr(t->url, "disk.img"), "moved", sizeof "moved");
+    t_fill_run(&f, &spec, DC_DENIED);
+    assert_non_null(strstr(f.err.msg, "https to http"));
+}
+
+TEST_WITH(a_ca_that_is_none_is_refused, tls_open, tls_close)
+{
+    const struct tls *t = *state;
+    const struct dc_fill_spec spec = spec_of(t, "not PEM");
+    struct t_fill f;
+
+    t_fill_run(&f, &spec, DC_BAD_INPUT);
+}
+
+TEST_WITH(the_server_need_not_be_verified, tls_open, tls_close)
 {
     const struct tls *t = *state;
     struct dc_fill_spec spec = spec_of(t, NULL);
@@ -282,7 +304,7 @@ static void http2_serve(struct tls *t)
     snprintf(t->url, sizeof t->url, "https://127.0.0.1:%u/moved", port);
 }
 
-static void a_server_may_speak_http2_alone(void **state)
+TEST_WITH(a_server_may_speak_http2_alone, tls_open, tls_close)
 {
     struct tls *t = *state;
     const struct dc_fill_spec spec = spec_of(t, t->pem);
@@ -321,7 +343,7 @@ static void end_body(void *arg, int status, const struct dc_err *err)
     ((struct receiver *)arg)->has_ended = true;
 }
 
-static void a_paused_http2_response_leaves_the_loop_idle(void **state)
+TEST_WITH(a_paused_http2_response_leaves_the_loop_idle, tls_open, tls_close)
 {
     enum { SMALL_BYTES = 1000 };
     struct tls *t = *state;
@@ -359,7 +381,7 @@ static void a_paused_http2_response_leaves_the_loop_idle(void **state)
     dc_loop_free(loop);
 }
 
-static void a_server_of_other_protocols_is_named(void **state)
+TEST_WITH(a_server_of_other_protocols_is_named, tls_open, tls_close)
 {
     struct tls *t = *state;
     const struct dc_fill_spec spec = spec_of(t, t->pem);
@@ -370,42 +392,4 @@ static void a_server_of_other_protocols_is_named(void **state)
     t_fill_run(&f, &spec, DC_UNSUPPORTED);
     assert_non_null(strstr(f.err.msg, "configure it to offer http/1.1 or h2"));
     assert_int_equal(f.progress.retries, 0);
-}
-
-static void a_ca_that_is_none_is_refused(void **state)
-{
-    const struct tls *t = *state;
-    const struct dc_fill_spec spec = spec_of(t, "not PEM");
-    struct t_fill f;
-
-    t_fill_run(&f, &spec, DC_BAD_INPUT);
-}
-
-/* An attacker on the network could otherwise replace the image. */
-static void http_does_not_follow_https(void **state)
-{
-    struct tls *t = *state;
-    struct dc_fill_spec spec = spec_of(t, t->pem);
-    struct t_fill f;
-
-    memcpy(strstr(t->url, "disk.img"), "moved", sizeof "moved");
-    t_fill_run(&f, &spec, DC_DENIED);
-    assert_non_null(strstr(f.err.msg, "https to http"));
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, tls_open, tls_close)
-    const struct CMUnitTest tests[] = {
-        TEST(a_given_ca_is_trusted),
-        TEST(an_unknown_ca_is_refused),
-        TEST(trust_is_not_lent),
-        TEST(http_does_not_follow_https),
-        TEST(a_ca_that_is_none_is_refused),
-        TEST(the_server_need_not_be_verified),
-        TEST(a_server_may_speak_http2_alone),
-        TEST(a_paused_http2_response_leaves_the_loop_idle),
-        TEST(a_server_of_other_protocols_is_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include "lib/fault.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 
 #define BYTES (256 * 1024 + 512)
@@ -94,7 +95,7 @@ static void torture(const struct scene *s, bool ranges, const struct dc_fill_spe
     free(body);
 }
 
-static void packed_qcow2_with_all_that_can_be_asked(void **state)
+TEST_WITH(packed_qcow2_with_all_that_can_be_asked, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct dc_fill_spec spec = {.target = DC_TARGET_FILE,
@@ -113,7 +114,7 @@ static void packed_qcow2_with_all_that_can_be_asked(void **state)
     assert_true(t_same(s->place->path, s->place->image, BYTES, BYTES));
 }
 
-static void qcow2_by_range_and_as_a_stream(void **state)
+TEST_WITH(qcow2_by_range_and_as_a_stream, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct dc_fill_spec spec = {
@@ -130,7 +131,7 @@ static void qcow2_by_range_and_as_a_stream(void **state)
     }
 }
 
-static void archive_is_unpacked_despite_faults(void **state)
+TEST_WITH(archive_is_unpacked_despite_faults, scene_open, scene_close)
 {
     const struct scene *s = *state;
     const struct dc_fill_spec spec = {.target = DC_TARGET_DIRECTORY,
@@ -142,15 +143,4 @@ static void archive_is_unpacked_despite_faults(void **state)
     torture(s, false, &spec);
     snprintf(command, sizeof command, "%s/raw", s->unpacked);
     assert_true(t_same(command, s->place->image, BYTES, BYTES));
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, scene_open, scene_close)
-    const struct CMUnitTest tests[] = {
-        TEST(packed_qcow2_with_all_that_can_be_asked),
-        TEST(qcow2_by_range_and_as_a_stream),
-        TEST(archive_is_unpacked_despite_faults),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

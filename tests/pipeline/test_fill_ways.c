@@ -15,6 +15,7 @@
 #include "base/crypto/digest.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -48,7 +49,7 @@ static struct dc_fill_spec file_spec(const struct t_place *p, const char *url)
  * too small to gain from them. All rows last longer than the first rate measurement, because a
  * fast server may look slow on a busy machine.
  */
-static void slow_servers_get_several_connections(void **state)
+TEST_WITH(slow_servers_get_several_connections, t_place_open, t_place_close)
 {
     enum { LEN = 64 * 1024 * 1024 + 5, SMALL = 15 * 1024 * 1024 + 5 };
     static const struct {
@@ -92,7 +93,7 @@ static void slow_servers_get_several_connections(void **state)
 /*
  * The first connection can deliver everything, so errors on the others must not fail the fill.
  */
-static void one_connection_is_enough(void **state)
+TEST_WITH(one_connection_is_enough, t_place_open, t_place_close)
 {
     enum { LEN = 48 * 1024 * 1024 + 5 };
     const struct t_place *p = *state;
@@ -121,7 +122,7 @@ static void one_connection_is_enough(void **state)
 }
 
 /* All connections break at once. Those that were only trials must not use up the retries. */
-static void download_survives_a_server_restart(void **state)
+TEST_WITH(download_survives_a_server_restart, t_place_open, t_place_close)
 {
     enum { LEN = 96 * 1024 * 1024, OPEN = 4, EACH = 1024 * 1024 };
     const struct t_place *p = *state;
@@ -158,7 +159,7 @@ static void download_survives_a_server_restart(void **state)
 }
 
 /* Parts of two versions are never put together: the first response is read to its end. */
-static void a_change_is_seen_by_every_connection(void **state)
+TEST_WITH(a_change_is_seen_by_every_connection, t_place_open, t_place_close)
 {
     enum { LEN = 64 * 1024 * 1024 };
     const struct t_place *p = *state;
@@ -193,7 +194,7 @@ static void a_change_is_seen_by_every_connection(void **state)
     free(image);
 }
 
-static void both_engines_fill_and_read_back(void **state)
+TEST_WITH(both_engines_fill_and_read_back, t_place_open, t_place_close)
 {
     static const enum dc_engine engines[] = {DC_ENGINE_AUTO, DC_ENGINE_URING,
                                              DC_ENGINE_THREADS};
@@ -228,14 +229,13 @@ static void both_engines_fill_and_read_back(void **state)
 }
 
 /* This holds whether the image ends in data or zeros, and inside a block or at its end. */
-static void data_after_the_image_can_be_kept(void **state)
+TEST_WITH(data_after_the_image_can_be_kept, t_place_open, t_place_close)
 {
     static const size_t sizes[] = {1, 511, 512, 4096, 4097, 3 * 1024 * 1024 + 777, 0};
     static const unsigned blocks[] = {512, 4096};
     char *garbage = malloc(DEVICE_BYTES), *got = malloc(DEVICE_BYTES);
     char *image = t_image_new(4 * DC_MIB, true);
 
-    (void)state;
     memset(garbage, 0xa5, DEVICE_BYTES);
     for (size_t i = 0; i < 2 * DC_LEN(sizes); i++) {
         size_t len = sizes[i / 2];
@@ -271,7 +271,7 @@ static void data_after_the_image_can_be_kept(void **state)
     free(got);
 }
 
-static void space_is_preallocated(void **state)
+TEST_WITH(space_is_preallocated, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     const struct t_reply reply = {.body = p->image, .len = T_PLACE_BYTES};
@@ -292,7 +292,7 @@ static void space_is_preallocated(void **state)
     t_server_stop(s);
 }
 
-static void zeros_and_streams_are_sources(void **state)
+TEST_WITH(zeros_and_streams_are_sources, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     struct dc_fill_spec spec = file_spec(p, "zeros");
@@ -325,7 +325,7 @@ static void zeros_and_streams_are_sources(void **state)
 }
 
 /* Several clusters of data in an odd order, and a checksum of the file as it is served. */
-static void qcow2_is_filled_with_and_without_a_checksum(void **state)
+TEST_WITH(qcow2_is_filled_with_and_without_a_checksum, t_place_open, t_place_close)
 {
     const struct t_place *p = *state;
     char raw[128], qcow2[128], command[512], want[DC_DIGEST_TEXT];
@@ -376,7 +376,7 @@ static void qcow2_is_filled_with_and_without_a_checksum(void **state)
     unlink(qcow2);
 }
 
-static void invalid_fill_specs_are_refused(void **state)
+TEST_WITH(invalid_fill_specs_are_refused, t_place_open, t_place_close)
 {
     static const struct {
         struct dc_fill_spec change;
@@ -408,22 +408,4 @@ static void invalid_fill_specs_are_refused(void **state)
         assert_int_equal(err.kind, DC_BAD_INPUT);
         assert_non_null(strstr(err.msg, rows[i].says));
     }
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, t_place_open, t_place_close)
-    const struct CMUnitTest tests[] = {
-        TEST(slow_servers_get_several_connections),
-        TEST(one_connection_is_enough),
-        TEST(download_survives_a_server_restart),
-        TEST(a_change_is_seen_by_every_connection),
-        TEST(both_engines_fill_and_read_back),
-        TEST(data_after_the_image_can_be_kept),
-        TEST(space_is_preallocated),
-        TEST(zeros_and_streams_are_sources),
-        TEST(invalid_fill_specs_are_refused),
-        TEST(qcow2_is_filled_with_and_without_a_checksum),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "lib/image.h"
 #include "lib/qcow2_make.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 enum { BITS = 16, CLUSTERS = 1024, DATA_CLUSTERS = 64 };
 
@@ -57,11 +58,10 @@ static void copy_to_device(const struct t_reply *reply, const char *checksum, co
     t_device_close(&device);
 }
 
-static void holes_are_zeroed_after_the_download(void **state)
+TEST(holes_are_zeroed_after_the_download)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, T_QCOW2_VERSION_3, BITS, false, CLUSTERS << BITS);
     (void)t_qcow2_entry(&q, 0);
     for (unsigned i = 0; i < DATA_CLUSTERS; i++)
@@ -81,7 +81,7 @@ static void holes_are_zeroed_after_the_download(void **state)
 }
 
 /* Zeroing it all at once would pause the download for long. The server waits for it to begin. */
-static void raw_hole_is_zeroed_as_it_arrives(void **state)
+TEST(raw_hole_is_zeroed_as_it_arrives)
 {
     const size_t bytes = 80 * DC_MIB;
     char *disk = calloc(1, bytes);
@@ -91,19 +91,8 @@ static void raw_hole_is_zeroed_as_it_arrives(void **state)
                                   .etag = "\"one\"",
                                   .headers = "Accept-Ranges: bytes\r\n"};
 
-    (void)state;
     memset(disk + bytes - DC_MIB, 1, DC_MIB);
     expires_after = UINT64_MAX;
     copy_to_device(&reply, NULL, disk, bytes);
     free(disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(holes_are_zeroed_after_the_download),
-        cmocka_unit_test(raw_hole_is_zeroed_as_it_arrives),
-    };
-
-    return cmocka_run_group_tests_name("fill_zeroing", tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* pipeline/test_probe.c - what a probe reports about a source, and how little it reads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "fill/probe.h"
 #include "lib/flat_make.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/loop.h"
 
 struct look {
@@ -54,7 +49,7 @@ static struct look probe(const char *url, bool cancel)
     return l;
 }
 
-static void probe_reads_only_the_head(void **state)
+TEST(probe_reads_only_the_head)
 {
     static char image[300000];
     static const struct {
@@ -114,7 +109,6 @@ static void probe_reads_only_the_head(void **state)
         {"unavailable", {.status = 503, .body = "", .len = 0}, DC_REMOTE, "", 0, 0, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_server *s = t_server_start(&rows[i].reply, 1);
         struct look l = probe(t_server_url(s, "/x"), false);
@@ -138,7 +132,7 @@ static void probe_reads_only_the_head(void **state)
 }
 
 /* The tables refer to data past the end. This is only checked if the server supports ranges. */
-static void probe_detects_a_truncated_file(void **state)
+TEST(probe_detects_a_truncated_file)
 {
     static const struct t_flat_ways layout = {.format = T_VDI, .blocks = "ab.cdefgh"};
     static const struct {
@@ -154,7 +148,6 @@ static void probe_detects_a_truncated_file(void **state)
     };
     struct t_flat f;
 
-    (void)state;
     t_flat_new(&f, &layout);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply reply = {.body = f.file,
@@ -179,7 +172,7 @@ static void probe_detects_a_truncated_file(void **state)
 #define EARLIER "Mon, 05 Jan 2026 10:00:00 GMT"
 #define NOW     "Mon, 05 Jan 2026 12:00:00 GMT"
 
-static void probe_reports_only_reliable_versions(void **state)
+TEST(probe_reports_only_reliable_versions)
 {
     static const char image[4096];
     static const struct {
@@ -200,7 +193,6 @@ static void probe_reports_only_reliable_versions(void **state)
         {"no validator", NULL, NULL, false, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply replies[] = {{.status = 302, .headers = "Location: /mirror\r\n"},
                                           {.body = image,
@@ -241,7 +233,7 @@ static struct look probe_dated(const char *location, const char *etag)
     return l;
 }
 
-static void any_sign_is_another_version(void **state)
+TEST(any_sign_is_another_version)
 {
     static const struct {
         const char *name;
@@ -256,7 +248,6 @@ static void any_sign_is_another_version(void **state)
         {"only the query differs", {"/v1?signed=a", "/v1?signed=b"}, {"\"1\"", "\"1\""}, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct look one = probe_dated(rows[i].location[0], rows[i].etag[0]),
                           other = probe_dated(rows[i].location[1], rows[i].etag[1]);
@@ -266,24 +257,11 @@ static void any_sign_is_another_version(void **state)
     }
 }
 
-static void a_cancelled_probe_reports_nothing(void **state)
+TEST(a_cancelled_probe_reports_nothing)
 {
     static const struct t_reply reply = {.body = "abc", .len = 3, .stall = true};
     struct t_server *s = t_server_start(&reply, 1);
 
-    (void)state;
     assert_false(probe(t_server_url(s, "/x"), true).done);
     t_server_stop(s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(probe_reads_only_the_head),
-        cmocka_unit_test(probe_detects_a_truncated_file),
-        cmocka_unit_test(probe_reports_only_reliable_versions),
-        cmocka_unit_test(any_sign_is_another_version),
-        cmocka_unit_test(a_cancelled_probe_reports_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* pipeline/test_qcow2.c - every image that qemu-img writes reads as qemu-img reads it. */
 #include <fcntl.h>
-#include <setjmp.h>
 #include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/image_read.h"
+#include "lib/test.h"
 
 static char dir[64];
 
@@ -135,7 +131,7 @@ static void same(const char *name, const char *what)
     free(raw);
 }
 
-static void images_from_qemu_img_are_read(void **state)
+TEST(images_from_qemu_img_are_read)
 {
     static const char *const options[] = {
         "cluster_size=512,compat=1.1",
@@ -157,7 +153,6 @@ static void images_from_qemu_img_are_read(void **state)
         "cluster_size=1k,refcount_bits=1",
     };
 
-    (void)state;
     raw_make("in.raw", 3 * 1000 * 1024 + 512 * 3);
     for (size_t i = 0; i < DC_LEN(options); i++) {
         sh("rm -f a.qcow2; qemu-img convert -f raw -O qcow2 -o %s in.raw a.qcow2", options[i]);
@@ -165,14 +160,13 @@ static void images_from_qemu_img_are_read(void **state)
     }
 }
 
-static void compressed_images_are_read(void **state)
+TEST(compressed_images_are_read)
 {
     static const char *const sizes[] = {"512", "4096", "64k", "2M"};
     static const char *const kinds[] = {"compat=0.10", "compression_type=zlib",
                                         "compression_type=zstd"};
     char what[128];
 
-    (void)state;
     raw_make("in.raw", 5 * 1000 * 1024 + 512);
     for (size_t i = 0; i < DC_LEN(sizes) * DC_LEN(kinds); i++) {
         snprintf(what, sizeof what, "cluster_size=%s,%s", sizes[i % DC_LEN(sizes)],
@@ -185,12 +179,11 @@ static void compressed_images_are_read(void **state)
     same("a.qcow2", "compressed with extended L2 entries");
 }
 
-static void images_of_odd_sizes_are_read(void **state)
+TEST(images_of_odd_sizes_are_read)
 {
     static const size_t sizes[] = {0, 512, 65536, 65536 + 512, 1000000, 1000448, 2097152 - 512};
     char what[64];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         raw_make("in.raw", sizes[i]);
         snprintf(what, sizeof what, "%zu bytes", sizes[i]);
@@ -206,7 +199,7 @@ static void images_of_odd_sizes_are_read(void **state)
 }
 
 /* What a guest leaves behind: writes in any order, zeros, discards, snapshots, bitmaps. */
-static void images_modified_by_a_guest_are_read(void **state)
+TEST(images_modified_by_a_guest_are_read)
 {
     static const char *const options[] = {"cluster_size=512",
                                           "cluster_size=4096",
@@ -215,7 +208,6 @@ static void images_modified_by_a_guest_are_read(void **state)
                                           "cluster_size=16k,extended_l2=on",
                                           "cluster_size=64k,compat=0.10"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(options); i++) {
         sh("rm -f a.qcow2; qemu-img create -q -f qcow2 -o %s a.qcow2 7M; "
            "qemu-io -c 'write -P 1 3M 300k' -c 'write -P 2 1M 4k' -c 'write -P 3 1028k 512' "
@@ -235,12 +227,5 @@ static void images_modified_by_a_guest_are_read(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(images_from_qemu_img_are_read),
-        cmocka_unit_test(compressed_images_are_read),
-        cmocka_unit_test(images_of_odd_sizes_are_read),
-        cmocka_unit_test(images_modified_by_a_guest_are_read),
-    };
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "runtime/frame/reconciler.h"
 #include "sim/neighbours/neighbours.h"
 #include "sim/sim.h"
@@ -207,23 +208,20 @@ static void expect(enum flaw which, const char *failed_run, const char *reason)
     }
 }
 
-static void a_sound_controller_passes(void **state)
+TEST(a_sound_controller_passes)
 {
-    (void)state;
     expect(NO_FLAW, NULL, "ok     flawed");
 }
 
-static void flaws_that_take_a_fault_are_found(void **state)
+TEST(flaws_that_take_a_fault_are_found)
 {
-    (void)state;
     expect(TRUSTS_MEMORY, "SIM_REPLAY=flawed:crash-2 ", "this is left");
     expect(NEVER_RETRIES, "SIM_REPLAY=flawed:request-2 ", "has not come in time");
     expect(TRUSTS_CACHE, "SIM_REPLAY=flawed:stale-persistentvolumes ", "a wrong decision");
 }
 
-static void a_read_error_that_counts_as_absent_is_found(void **state)
+TEST(a_read_error_that_counts_as_absent_is_found)
 {
-    (void)state;
     assert_int_equal(setenv("SIM_ONLY_READS", "1", 1), 0);
     expect(IGNORES_GET_ERROR, "SIM_REPLAY=flawed:reads-persistentvolumes ", "a wrong decision");
     expect(IGNORES_LIST_ERROR, "SIM_REPLAY=flawed:reads-persistentvolumes ",
@@ -232,9 +230,8 @@ static void a_read_error_that_counts_as_absent_is_found(void **state)
     expect(IGNORES_GET_ERROR, "SIM_REPLAY=flawed:", "a wrong decision");
 }
 
-static void the_general_invariants_are_checked(void **state)
+TEST(the_general_invariants_are_checked)
 {
-    (void)state;
     expect(DELETES_BLINDLY, "SIM_REPLAY=flawed:calm ", "names no UID");
     expect(OVERSTEPS, "SIM_REPLAY=flawed:calm ", "roles do not allow: create nodes");
     expect(WRITES_NONSENSE, "SIM_REPLAY=flawed:calm ", "metadata.labels: invalid value");
@@ -244,11 +241,10 @@ static void the_general_invariants_are_checked(void **state)
     expect(POLLS, "SIM_REPLAY=flawed:calm ", "repeats: list persistentvolumes");
 }
 
-static void exploration_goes_on_where_it_stopped(void **state)
+TEST(exploration_goes_on_where_it_stopped)
 {
     char folder[FIXTURE_DIR];
 
-    (void)state;
     fixture_dir(folder);
     assert_int_equal(setenv("SIM_PROGRESS", folder, 1), 0);
     for (int i = 0; i < 2; i++) /* The failed run is tried again. */
@@ -262,17 +258,9 @@ static void exploration_goes_on_where_it_stopped(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sound_controller_passes),
-        cmocka_unit_test(flaws_that_take_a_fault_are_found),
-        cmocka_unit_test(a_read_error_that_counts_as_absent_is_found),
-        cmocka_unit_test(the_general_invariants_are_checked),
-        cmocka_unit_test(exploration_goes_on_where_it_stopped),
-    };
-
     (void)unsetenv("SIM_REPLAY");
     (void)unsetenv("SIM_RUNS");
     (void)unsetenv("SIM_ONLY_READS");
     (void)unsetenv("SIM_PROGRESS");
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -6,25 +6,19 @@
  * Makes and removes objects labelled decant-test=... in the namespace "default". Without the
  * variable: exit 77, which ctest shows as skipped.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/text/json.h"
+#include "lib/test.h"
 #include "live.h"
 
-static void a_created_object_can_be_read_back(void **state)
+TEST(a_created_object_can_be_read_back)
 {
     dc_autojson json_t *made = live_create("one");
     dc_autojson json_t *again = live_config_map_body("one", "2");
     dc_autojson json_t *bad = live_config_map_body("One/..", "2");
 
-    (void)state;
     json_decref(
         live_ask(DC_KUBE_EXISTS,
                  &(struct dc_kube_request){.verb = DC_KUBE_CREATE,
@@ -49,7 +43,7 @@ static void a_created_object_can_be_read_back(void **state)
     live_remove_map(DC_KUBE_DONE, "one", NULL);
 }
 
-static void a_guarded_patch_fails_if_the_object_has_changed(void **state)
+TEST(a_guarded_patch_fails_if_the_object_has_changed)
 {
     dc_autojson json_t *made = live_create("patch");
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch good = dc_kube_patch();
@@ -58,7 +52,6 @@ static void a_guarded_patch_fails_if_the_object_has_changed(void **state)
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch not_valid = dc_kube_patch();
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch stale = dc_kube_patch();
 
-    (void)state;
     dc_kube_patch_test_identity(&good, made, true);
     dc_kube_patch_replace(&good, json_string("2"), "data", "k");
     dc_kube_patch_test(&wrong_test, json_string("other"), "metadata", "uid");
@@ -91,7 +84,7 @@ static json_t *live_apply(json_t *body)
                                                             .body = body});
 }
 
-static void merge_patches_and_server_side_apply_differ_in_removed_fields(void **state)
+TEST(merge_patches_and_server_side_apply_differ_in_removed_fields)
 {
     json_decref(live_create("merge"));
     dc_autojson json_t *merge = json_pack("{s:{s:n, s:s}}", "data", "k", "m", "merged");
@@ -102,7 +95,6 @@ static void merge_patches_and_server_side_apply_differ_in_removed_fields(void **
     dc_autojson json_t *body = live_config_map_body("applied", "a");
     json_t *data = json_object_get(body, "data");
 
-    (void)state;
     assert_null(dc_json_at(merged, "data.k"));
     assert_string_equal(dc_json_str(merged, "data.m"), "merged");
 
@@ -118,25 +110,23 @@ static void merge_patches_and_server_side_apply_differ_in_removed_fields(void **
     live_remove_map(DC_KUBE_DONE, "applied", NULL);
 }
 
-static void a_guarded_delete_fails_for_another_object(void **state)
+TEST(a_guarded_delete_fails_for_another_object)
 {
     dc_autojson json_t *made = live_create("delete");
     const char *uid = dc_json_str(made, "metadata.uid");
 
-    (void)state;
     live_remove_map(DC_KUBE_CONFLICT, "delete", "00000000-0000-0000-0000-000000000000");
     live_remove_map(DC_KUBE_DONE, "delete", uid);
     live_remove_map(DC_KUBE_NOT_FOUND, "delete", uid);
 }
 
-static void a_finalizer_keeps_an_object_until_it_is_removed(void **state)
+TEST(a_finalizer_keeps_an_object_until_it_is_removed)
 {
     dc_autojson json_t *made = live_create("held");
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch add = dc_kube_patch();
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch more = dc_kube_patch();
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch take = dc_kube_patch();
 
-    (void)state;
     assert_true(dc_kube_patch_finalizer_add(&add, made, "decant.example/one"));
     live_patch(DC_KUBE_DONE, "held", &add);
     live_patch(DC_KUBE_CONFLICT, "held", &add); /* the list is not any more what it was */
@@ -158,7 +148,7 @@ static void a_finalizer_keeps_an_object_until_it_is_removed(void **state)
     live_remove_map(DC_KUBE_NOT_FOUND, "held", NULL);
 }
 
-static void the_status_subresource_is_written(void **state)
+TEST(the_status_subresource_is_written)
 {
     const char *name = live_name_of("status");
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "default", name, NULL};
@@ -170,7 +160,6 @@ static void the_status_subresource_is_written(void **state)
     dc_autojson json_t *change = json_pack("{s:{s:[{s:s, s:s}]}}", "status", "conditions",
                                            "type", "Resizing", "status", "True");
 
-    (void)state;
     json_decref(live_ask(
         DC_KUBE_DONE, &(struct dc_kube_request){.verb = DC_KUBE_CREATE,
                                                 .ref = {.kind = DC_KUBE_PVC, .ns = "default"},
@@ -183,13 +172,12 @@ static void the_status_subresource_is_written(void **state)
                          &(struct dc_kube_request){.verb = DC_KUBE_DELETE, .ref = claim}));
 }
 
-static void a_denied_request_reports_the_missing_permission(void **state)
+TEST(a_denied_request_reports_the_missing_permission)
 {
     struct dc_kube_config nobody = live_config;
     struct dc_kube *client = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     nobody.token = nobody.token_file = nobody.cert_file = nobody.cert_pem = NULL;
     nobody.key_file = nobody.key_pem = NULL;
     assert_int_equal(dc_kube_new(live_loop, &nobody, "nobody", &client, &err), 0);
@@ -203,13 +191,12 @@ static void a_denied_request_reports_the_missing_permission(void **state)
     dc_kube_free(client);
 }
 
-static void a_server_with_an_untrusted_certificate_is_rejected(void **state)
+TEST(a_server_with_an_untrusted_certificate_is_rejected)
 {
     struct dc_kube_config other = live_config;
     struct dc_kube *client = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     other.ca_file = other.ca_pem = NULL; /* the system's authorities did not sign this one */
     other.insecure = false;
     assert_int_equal(dc_kube_new(live_loop, &other, "wary", &client, &err), 0);
@@ -221,17 +208,7 @@ static void a_server_with_an_untrusted_certificate_is_rejected(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_created_object_can_be_read_back),
-        cmocka_unit_test(a_guarded_patch_fails_if_the_object_has_changed),
-        cmocka_unit_test(merge_patches_and_server_side_apply_differ_in_removed_fields),
-        cmocka_unit_test(a_guarded_delete_fails_for_another_object),
-        cmocka_unit_test(a_finalizer_keeps_an_object_until_it_is_removed),
-        cmocka_unit_test(the_status_subresource_is_written),
-        cmocka_unit_test(a_denied_request_reports_the_missing_permission),
-        cmocka_unit_test(a_server_with_an_untrusted_certificate_is_rejected),
-    };
     if (!getenv("DECANT_TEST_KUBECONFIG"))
         return 77;
-    return cmocka_run_group_tests(tests, live_set_up, live_tear_down);
+    return t_run_tests(live_set_up, live_tear_down);
 }

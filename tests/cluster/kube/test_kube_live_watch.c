@@ -3,15 +3,9 @@
  * cluster/kube/test_kube_live_watch.c - watches, crowds and Events on a real API server. See
  * test_kube_live.c.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
@@ -19,6 +13,7 @@
 #include "kube/event.h"
 #include "kube/watch.h"
 #include "kube/watch_priv.h"
+#include "lib/test.h"
 #include "live.h"
 
 #define MANY 400
@@ -129,12 +124,11 @@ static void until(unsigned total)
     live_await(&s.enough);
 }
 
-static void a_watch_follows_additions_changes_and_deletions(void **state)
+TEST_WITH(a_watch_follows_additions_changes_and_deletions, NULL, stop)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch leave = dc_kube_patch();
     struct dc_kube_watch_stats stats;
 
-    (void)state;
     all_of_them(DC_KUBE_CREATE);
     watch(150, false);
     assert_int_equal(s.added, MANY);
@@ -173,11 +167,10 @@ static void watched_until(const char *version)
     assert_non_null(s.watch->version);
 }
 
-static void a_watch_resumes_without_a_list_after_a_disconnect(void **state)
+TEST_WITH(a_watch_resumes_without_a_list_after_a_disconnect, NULL, stop)
 {
     struct dc_kube_watch_stats stats;
 
-    (void)state;
     json_decref(live_create("before"));
     watch(0, true);
     cut();
@@ -195,11 +188,10 @@ static void a_watch_resumes_without_a_list_after_a_disconnect(void **state)
     live_remove_map(DC_KUBE_DONE, "between", NULL);
 }
 
-static void an_expired_resource_version_causes_a_new_list(void **state)
+TEST_WITH(an_expired_resource_version_causes_a_new_list, NULL, stop)
 {
     struct dc_kube_watch_stats stats;
 
-    (void)state;
     json_decref(live_create("stays"));
     json_decref(live_create("goes"));
     watch(0, false);
@@ -225,9 +217,8 @@ static void an_expired_resource_version_causes_a_new_list(void **state)
 }
 
 /* To a watch, a server whose etcd was restored is one that has not come so far yet. */
-static void a_restored_etcd_is_detected(void **state)
+TEST_WITH(a_restored_etcd_is_detected, NULL, stop)
 {
-    (void)state;
     json_decref(live_create("stays"));
     watch(0, false);
     cut();
@@ -281,7 +272,7 @@ static json_t *events_counted(const char *uid, size_t n, int64_t count)
     return list;
 }
 
-static void repeated_events_are_counted_on_one_object(void **state)
+TEST(repeated_events_are_counted_on_one_object)
 {
     dc_autojson json_t *about = live_create("event");
     struct dc_kube_events_spec spec = {.component = "decant-test",
@@ -291,7 +282,6 @@ static void repeated_events_are_counted_on_one_object(void **state)
     struct dc_kube_events *events = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_kube_events_new(live_kube, &spec, &events, &err), 0);
     for (int i = 0; i < 5; i++)
         assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_WARNING, "Waiting",
@@ -319,14 +309,7 @@ static void repeated_events_are_counted_on_one_object(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_watch_follows_additions_changes_and_deletions, stop),
-        cmocka_unit_test_teardown(a_watch_resumes_without_a_list_after_a_disconnect, stop),
-        cmocka_unit_test_teardown(an_expired_resource_version_causes_a_new_list, stop),
-        cmocka_unit_test_teardown(a_restored_etcd_is_detected, stop),
-        cmocka_unit_test(repeated_events_are_counted_on_one_object),
-    };
     if (!getenv("DECANT_TEST_KUBECONFIG"))
         return 77;
-    return cmocka_run_group_tests(tests, live_set_up, live_tear_down);
+    return t_run_tests(live_set_up, live_tear_down);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Encryption and decryption in the age format, tested against the program age. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "age/age.h"
 #include "base/num.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 
 static const size_t sizes[] = {0,
@@ -72,9 +67,8 @@ static struct dc_err try_open(const char *with, enum dc_age_kind kind, const voi
     return err;
 }
 
-static void age_decrypts_what_we_encrypt(void **state)
+TEST(age_decrypts_what_we_encrypt)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         dc_autobuf struct dc_buf sealed = seal(key, sizes[i]);
         size_t len;
@@ -113,11 +107,10 @@ static uint64_t feed(struct dc_age_reader *r, const char *file, size_t len, size
     return at;
 }
 
-static void output_of_age_is_decrypted_but_not_trusted(void **state)
+TEST(output_of_age_is_decrypted_but_not_trusted)
 {
     static const size_t fragments[] = {1, 1, 7, 7, 4096, 1 << 20, 4096};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         struct dc_age_reader *r;
         struct dc_err err = {0};
@@ -134,7 +127,7 @@ static void output_of_age_is_decrypted_but_not_trusted(void **state)
     }
 }
 
-static void any_range_is_read_alone(void **state)
+TEST(any_range_is_read_alone)
 {
     const uint64_t size = 3 * DC_AGE_CHUNK,
                    places[] = {0,        1,   DC_AGE_CHUNK - 1, DC_AGE_CHUNK, DC_AGE_CHUNK + 1,
@@ -145,7 +138,6 @@ static void any_range_is_read_alone(void **state)
     struct dc_err err = {0};
     unsigned identity;
 
-    (void)state;
     assert_int_equal(dc_age_keys_parse(key, &keys, &err), 0);
     assert_int_equal(
         dc_age_header_open(&keys, DC_AGE_TEXT, file.data, file.len, &payload, &identity, &err),
@@ -166,11 +158,10 @@ static void any_range_is_read_alone(void **state)
         }
 }
 
-static void every_change_is_noticed(void **state)
+TEST(every_change_is_noticed)
 {
     dc_autobuf struct dc_buf small = seal(key, 9), two = seal(key, 2 * DC_AGE_CHUNK);
 
-    (void)state;
     for (size_t i = 0; i < small.len; i++) {
         assert_int_equal(try_open(key, DC_AGE_TEXT, small.data, i).kind, DC_CORRUPT);
         small.data[i] ^= (char)(1 << i % 8);
@@ -187,7 +178,7 @@ static void every_change_is_noticed(void **state)
     assert_non_null(strstr(try_open(key, DC_AGE_TEXT, plain, 100).msg, "not encrypted"));
 }
 
-static void malformed_header_is_refused_before_keys_are_tried(void **state)
+TEST(malformed_header_is_refused_before_keys_are_tried)
 {
 #define ZEROS "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 #define FULL  ZEROS "AAAAAAAAAAAAAAAAAAAAA"
@@ -213,7 +204,6 @@ static void malformed_header_is_refused_before_keys_are_tried(void **state)
         {"-> X25519 QQ\n" ZEROS "\n", DC_CORRUPT},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autofree char *file =
             dc_asprintf(DC_AGE_MAGIC "%s--- " ZEROS "\n" FULL, cases[i].stanzas);
@@ -225,13 +215,12 @@ static void malformed_header_is_refused_before_keys_are_tried(void **state)
     assert_int_equal(try_open(key, DC_AGE_ANY_KIND, endless, strlen(endless)).kind, DC_CORRUPT);
 }
 
-static void the_first_identity_encrypts_and_all_decrypt(void **state)
+TEST(the_first_identity_encrypts_and_all_decrypt)
 {
     dc_autofree char *both = dc_asprintf("%s\r\n\n%s", other, key);
     dc_autobuf struct dc_buf old = seal(key, 9), new = seal(both, 9), again = seal(both, 9);
     char name[DC_AGE_KEY_NAME];
 
-    (void)state;
     assert_int_equal(try_open(both, DC_AGE_TEXT, old.data, old.len).kind, DC_OK);
     assert_int_equal(try_open(other, DC_AGE_TEXT, new.data, new.len).kind, DC_OK);
     assert_memory_not_equal(new.data + new.len - 25, again.data + new.len - 25, 9);
@@ -250,12 +239,11 @@ static void assert_refused(const char *text, const char *says)
     assert_non_null(strstr(err.msg, says));
 }
 
-static void invalid_identity_is_reported(void **state)
+TEST(invalid_identity_is_reported)
 {
     dc_autofree char *typo = strdup(key);
     char *digit = strstr(typo, "KEY-1") + 20;
 
-    (void)state;
     *digit = *digit == 'Q' ? 'P' : 'Q';
     assert_refused(typo, "line 3 of the key is a damaged identity");
     *digit = '\0';
@@ -266,14 +254,13 @@ static void invalid_identity_is_reported(void **state)
     assert_refused("# nothing\n", "has no identity");
 }
 
-static void checksums_depend_on_key_and_data(void **state)
+TEST(checksums_depend_on_key_and_data)
 {
     uint8_t sums[4][DC_AGE_KEY];
     struct dc_age_sum_key with;
     struct dc_age_keys keys;
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sums); i++) {
         assert_int_equal(dc_age_keys_parse(i == 2 ? other : key, &keys, &err), 0);
         assert_int_equal(dc_age_sum_key_make(&keys.identities[0], &with, &err), 0);
@@ -287,17 +274,6 @@ static void checksums_depend_on_key_and_data(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(age_decrypts_what_we_encrypt),
-        cmocka_unit_test(output_of_age_is_decrypted_but_not_trusted),
-        cmocka_unit_test(any_range_is_read_alone),
-        cmocka_unit_test(every_change_is_noticed),
-        cmocka_unit_test(malformed_header_is_refused_before_keys_are_tried),
-        cmocka_unit_test(the_first_identity_encrypts_and_all_decrypt),
-        cmocka_unit_test(invalid_identity_is_reported),
-        cmocka_unit_test(checksums_depend_on_key_and_data),
-    };
-
     t_require_program("age");
-    return cmocka_run_group_tests(tests, make_keys, remove_keys);
+    return t_run_tests(make_keys, remove_keys);
 }

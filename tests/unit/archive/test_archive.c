@@ -2,21 +2,16 @@
 /* unit/archive/test_archive.c - an unpacked archive is complete and durable. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
 /* If not 0, openat2 fails with this errno, as on an old kernel or under a seccomp filter. */
 static int no_openat2;
@@ -76,11 +71,10 @@ static void sample_check(const struct archive_run *r)
     assert_int_equal(r->counts.bytes, 5 + 6 + 5 + 3000);
 }
 
-static void archive_unpacks_from_fragments_of_any_size(void **state)
+TEST(archive_unpacks_from_fragments_of_any_size)
 {
     static const size_t sizes[] = {1, 7, 511, 512, 4096, 0};
     struct t_tar t = {0};
-    (void)state;
 
     archive_sample(&t);
     for (size_t i = 0; i < 2 * DC_LEN(sizes); i++) {
@@ -97,11 +91,10 @@ static void archive_unpacks_from_fragments_of_any_size(void **state)
     free(t.data);
 }
 
-static void archive_unpacks_without_openat2(void **state)
+TEST(archive_unpacks_without_openat2)
 {
     static const int kernels[] = {ENOSYS, EPERM, EAGAIN};
     struct t_tar t = {0};
-    (void)state;
 
     archive_sample(&t);
     for (size_t i = 0; i < DC_LEN(kernels); i++) {
@@ -122,7 +115,7 @@ static void archive_unpacks_without_openat2(void **state)
 
 /* --- The end --- */
 
-static void archive_needs_a_valid_end_marker(void **state)
+TEST(archive_needs_a_valid_end_marker)
 {
     static const struct {
         const char *what;
@@ -141,7 +134,6 @@ static void archive_needs_a_valid_end_marker(void **state)
         {"something far behind", 6000, "x", DC_CORRUPT},
     };
     static const size_t sizes[] = {1, 0};
-    (void)state;
 
     for (size_t i = 0; i < 2 * DC_LEN(rows); i++) {
         struct archive_run r;
@@ -161,11 +153,10 @@ static void archive_needs_a_valid_end_marker(void **state)
     }
 }
 
-static void truncated_archive_is_never_complete(void **state)
+TEST(truncated_archive_is_never_complete)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_pax(&t, "path", "long/name", 9);
@@ -186,11 +177,10 @@ static void truncated_archive_is_never_complete(void **state)
     archive_run_done(&r);
 }
 
-static void empty_archive_unpacks_to_nothing(void **state)
+TEST(empty_archive_unpacks_to_nothing)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_end(&t);
@@ -203,13 +193,12 @@ static void empty_archive_unpacks_to_nothing(void **state)
 
 /* --- Existing files --- */
 
-static void archive_unpacks_over_existing_entries(void **state)
+TEST(archive_unpacks_over_existing_entries)
 {
     struct archive_run r;
     struct t_tar t = {0};
     char path[256], path2[256];
     struct stat st;
-    (void)state;
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "file", .text = "a long old text"});
@@ -243,17 +232,4 @@ static void archive_unpacks_over_existing_entries(void **state)
     free(t.data);
     free(u.data);
     archive_run_done(&r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(archive_unpacks_from_fragments_of_any_size),
-        cmocka_unit_test(archive_unpacks_without_openat2),
-        cmocka_unit_test(archive_needs_a_valid_end_marker),
-        cmocka_unit_test(truncated_archive_is_never_complete),
-        cmocka_unit_test(empty_archive_unpacks_to_nothing),
-        cmocka_unit_test(archive_unpacks_over_existing_entries),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
 #include <endian.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "archive/access.h"
+#include "lib/test.h"
 
 struct acl {
     struct posix_acl_xattr_header header;
@@ -78,9 +73,8 @@ static void check_losses(mode_t mode, unsigned digits, size_t acl_len)
     }
 }
 
-static void nobody_gains_access(void **state)
+TEST(nobody_gains_access)
 {
-    (void)state;
     for (mode_t mode = 0; mode <= 0777; mode++)
         check_losses(mode, 0, 0);
     /* Two permissions show all that three would. */
@@ -89,12 +83,11 @@ static void nobody_gains_access(void **state)
             check_losses(0, digits, sizeof(struct acl));
 }
 
-static void no_more_is_removed_than_necessary(void **state)
+TEST(no_more_is_removed_than_necessary)
 {
     struct acl acl = make_acl(0676464);
     struct access a = access_make(06755, NULL, 0);
 
-    (void)state;
     assert_true(access_replace_user(&a));
     assert_int_equal(a.mode, 02755);
     assert_true(access_replace_group(&a));
@@ -105,26 +98,14 @@ static void no_more_is_removed_than_necessary(void **state)
     assert_int_equal(a.mode, 01664);
 }
 
-static void one_excluded_user_closes_a_directory(void **state)
+TEST(one_excluded_user_closes_a_directory)
 {
     struct acl open = make_acl(0711111), closed = make_acl(0765555);
     const struct access with_open = access_make(0, (char *)&open, sizeof open);
     const struct access with_closed = access_make(0, (char *)&closed, sizeof closed);
 
-    (void)state;
     assert_true(access_admits_everyone(&with_open));
     assert_false(access_admits_everyone(&with_closed));
     assert_true(access_admits_everyone(&(struct access){.mode = 0711}));
     assert_false(access_admits_everyone(&(struct access){.mode = 0705}));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_gains_access),
-        cmocka_unit_test(no_more_is_removed_than_necessary),
-        cmocka_unit_test(one_excluded_user_closes_a_directory),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/archive/test_archive_deferred_dir_meta.c - more directories than fit into memory. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "archive/entry_metadata.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 enum { DIRS = 300, DEEP = 3 };
 
@@ -41,10 +36,9 @@ static void words_add(struct deferred_dirs *l, struct tree *t, mode_t mode, time
  * Each directory is listed twice, far apart. The deeper ones are below a directory without
  * permissions.
  */
-static void each_directory_gets_its_last_metadata(void **state)
+TEST(each_directory_gets_its_last_metadata)
 {
     static const size_t most[] = {0, 200, 5000, 50000};
-    (void)state;
 
     for (size_t m = 0; m < sizeof most / sizeof *most; m++) {
         char dir[FIXTURE_DIR], name[64], path[256];
@@ -72,14 +66,13 @@ static void each_directory_gets_its_last_metadata(void **state)
     }
 }
 
-static void too_many_directories_are_refused(void **state)
+TEST(too_many_directories_are_refused)
 {
     const struct timespec mtime = {0};
     char dir[FIXTURE_DIR];
     struct dc_err err = {0};
     struct tree t;
     unsigned n = 0;
-    (void)state;
 
     fixture_dir(dir);
     assert_int_equal(tree_open(dir, &t, &err), 0);
@@ -93,13 +86,4 @@ static void too_many_directories_are_refused(void **state)
     deferred_dirs_done(&l);
     tree_close(&t);
     fixture_remove(dir);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_directory_gets_its_last_metadata),
-        cmocka_unit_test(too_many_directories_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,10 +2,6 @@
 /* unit/archive/test_archive_entry_metadata.c - owners, permissions, attributes and times of what was unpacked. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +9,11 @@
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 /* If not 0, setting an attribute fails with this errno. */
 static int no_xattr;
@@ -84,7 +79,7 @@ static bool root(void)
     return geteuid() == 0;
 }
 
-static void modes_owners_and_times_are_applied(void **state)
+TEST(modes_owners_and_times_are_applied)
 {
     static const struct {
         const char *name;
@@ -98,7 +93,6 @@ static void modes_owners_and_times_are_applied(void **state)
         {"handed", '5', 02775, 02775, 0775},
     };
     mode_t before = umask(0077); /* the umask must have no effect */
-    (void)state;
 
     for (unsigned owners = 0; owners < (root() ? 2 : 1); owners++) {
         struct archive_run r;
@@ -131,11 +125,10 @@ static void modes_owners_and_times_are_applied(void **state)
     (void)umask(before);
 }
 
-static void directory_metadata_is_applied_after_its_content(void **state)
+TEST(directory_metadata_is_applied_after_its_content)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "./", .type = '5', .mode = 0711, .mtime = 5});
@@ -166,11 +159,10 @@ static void directory_metadata_is_applied_after_its_content(void **state)
 }
 
 /* A volume whose root hands its group down still does, when owners are not asked for. */
-static void setgid_root_is_kept_without_owners(void **state)
+TEST(setgid_root_is_kept_without_owners)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     r.options.owners = false;
@@ -184,11 +176,10 @@ static void setgid_root_is_kept_without_owners(void **state)
     archive_run_done(&r);
 }
 
-static void times_keep_nanoseconds_and_negative_values(void **state)
+TEST(times_keep_nanoseconds_and_negative_values)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_pax(&t, "mtime", "1700000000.123456789", 20);
@@ -207,10 +198,9 @@ static void times_keep_nanoseconds_and_negative_values(void **state)
     archive_run_done(&r);
 }
 
-static void invalid_owner_ids_are_refused(void **state)
+TEST(invalid_owner_ids_are_refused)
 {
     static const char *const ids[] = {"4294967295", "4294967296", "-1"};
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(ids); i++) {
         struct archive_run r;
@@ -234,11 +224,10 @@ static void invalid_owner_ids_are_refused(void **state)
 
 /* --- Attributes --- */
 
-static void extended_attributes_are_restored(void **state)
+TEST(extended_attributes_are_restored)
 {
     static const char cap[20] = {1, 0, 0, 2, 0, 4}; /* version 2, cap_net_bind_service */
     char got[256];
-    (void)state;
 
     for (unsigned owners = 0; owners < (root() ? 2 : 1); owners++) {
         struct archive_run r;
@@ -275,7 +264,7 @@ static void extended_attributes_are_restored(void **state)
     }
 }
 
-static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **state)
+TEST(unsupported_attributes_are_skipped_unless_the_disk_is_full)
 {
     static const struct {
         const char *name;
@@ -294,7 +283,6 @@ static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **st
     };
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_pax(&t, "SCHILY.xattr.user.colour", "blue", 4);
@@ -326,7 +314,7 @@ static void unsupported_attributes_are_skipped_unless_the_disk_is_full(void **st
 
 #define OBJ "\xff\xff\xff\xff"
 
-static void acls_are_restored(void **state)
+TEST(acls_are_restored)
 {
     static const char access[] =
         "user::rw-,user:70000:r--,user:7:rwx,group::r--,mask::rwx,other::---";
@@ -338,7 +326,6 @@ static void acls_are_restored(void **state)
     struct archive_run r;
     struct t_tar t = {0};
     char got[256];
-    (void)state;
 
     if (!root())
         skip_without("root");
@@ -362,13 +349,12 @@ static void acls_are_restored(void **state)
     archive_run_done(&r);
 }
 
-static void acl_entry_without_a_numeric_id_is_refused(void **state)
+TEST(acl_entry_without_a_numeric_id_is_refused)
 {
     static const char access[] =
         "user::rw-,user:somebody-unknown:rwx,group::r--,mask::rwx,other::---";
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     r.options.owners = true;
@@ -386,12 +372,11 @@ static void acl_entry_without_a_numeric_id_is_refused(void **state)
     archive_run_done(&r);
 }
 
-static void unknown_sparse_header_is_refused(void **state)
+TEST(unknown_sparse_header_is_refused)
 {
     static const struct {
         const char *key, *value;
     } rows[] = {{"GNU.sparse.map", "1,b"}, {"GNU.sparse.major", "7"}};
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct archive_run r;
@@ -408,21 +393,4 @@ static void unknown_sparse_header_is_refused(void **state)
         free(t.data);
         archive_run_done(&r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(modes_owners_and_times_are_applied),
-        cmocka_unit_test(directory_metadata_is_applied_after_its_content),
-        cmocka_unit_test(setgid_root_is_kept_without_owners),
-        cmocka_unit_test(times_keep_nanoseconds_and_negative_values),
-        cmocka_unit_test(invalid_owner_ids_are_refused),
-        cmocka_unit_test(extended_attributes_are_restored),
-        cmocka_unit_test(unsupported_attributes_are_skipped_unless_the_disk_is_full),
-        cmocka_unit_test(acls_are_restored),
-        cmocka_unit_test(acl_entry_without_a_numeric_id_is_refused),
-        cmocka_unit_test(unknown_sparse_header_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/archive/test_archive_entry_path.c - which names an archive may use. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "archive/entry_path.h"
 #include "base/num.h"
+#include "lib/test.h"
 
-static void paths_are_normalised_or_refused(void **state)
+TEST(paths_are_normalised_or_refused)
 {
     static const struct {
         const char *path, *want; /* NULL: refused */
@@ -41,7 +36,6 @@ static void paths_are_normalised_or_refused(void **state)
         {"a/../../b", NULL},
         {"./../b", NULL},
     };
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char made[PATH_MAX] = "untouched";
@@ -57,11 +51,10 @@ static void paths_are_normalised_or_refused(void **state)
 }
 
 /* A component of 255 bytes fits, one of 256 does not; the same for paths of 4095 and 4096. */
-static void name_and_path_lengths_are_limited(void **state)
+TEST(name_and_path_lengths_are_limited)
 {
     char path[PATH_MAX + 8], made[PATH_MAX];
     struct dc_err err = {0};
-    (void)state;
 
     memset(path, 'a', sizeof path);
     path[NAME_MAX] = '\0';
@@ -84,10 +77,9 @@ static void name_and_path_lengths_are_limited(void **state)
     assert_int_equal(entry_path_clean(path, made, &err), -1);
 }
 
-static void paths_are_escaped_and_shortened_for_messages(void **state)
+TEST(paths_are_escaped_and_shortened_for_messages)
 {
     char show[ENTRY_PATH_SHOW], name[2 * ENTRY_PATH_SHOW];
-    (void)state;
 
     assert_string_equal(entry_path_show("plain \xc3\xa4", show), "plain \xc3\xa4");
     assert_string_equal(entry_path_show("a\n\x1b[1m\x7f\\", show), "a\\n\\x1b[1m\\x7f\\");
@@ -105,10 +97,9 @@ static void paths_are_escaped_and_shortened_for_messages(void **state)
     assert_string_equal(show + strlen(show) - 5, "\\n...");
 }
 
-static void path_splits_into_parent_and_basename(void **state)
+TEST(path_splits_into_parent_and_basename)
 {
     size_t parent = 99;
-    (void)state;
 
     assert_string_equal(entry_path_basename("a", &parent), "a");
     assert_int_equal(parent, 0);
@@ -116,15 +107,4 @@ static void path_splits_into_parent_and_basename(void **state)
     assert_int_equal(parent, 3);
     assert_string_equal(entry_path_basename("", &parent), "");
     assert_int_equal(parent, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_are_normalised_or_refused),
-        cmocka_unit_test(name_and_path_lengths_are_limited),
-        cmocka_unit_test(paths_are_escaped_and_shortened_for_messages),
-        cmocka_unit_test(path_splits_into_parent_and_basename),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

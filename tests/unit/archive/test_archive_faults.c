@@ -6,11 +6,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +16,9 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
+#include "lib/test.h"
 
 /* The number of calls that succeed before one fails. If negative, none fails. */
 static atomic_long left = -1;
@@ -132,14 +128,13 @@ static void everything(struct t_tar *t)
     archive_sample(t);
 }
 
-static void each_failed_system_call_is_reported(void **state)
+TEST(each_failed_system_call_is_reported)
 {
     static const struct {
         int sys;
         enum dc_err_kind want; /* or DC_NO_MEMORY, if the failed call was an allocation */
     } rows[] = {{EIO, DC_DEVICE}, {ENOSPC, DC_NO_SPACE}, {EDQUOT, DC_NO_SPACE}};
     struct t_tar t = {0};
-    (void)state;
 
     everything(&t);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -169,11 +164,10 @@ static void each_failed_system_call_is_reported(void **state)
     free(t.data);
 }
 
-static void short_writes_are_continued(void **state)
+TEST(short_writes_are_continued)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     everything(&t);
     archive_run_init(&r);
@@ -194,7 +188,7 @@ static void short_writes_are_continued(void **state)
  * The archive has more files and more extents than are compared in one batch, and a file that
  * replaces another.
  */
-static void lost_writes_are_found(void **state)
+TEST(lost_writes_are_found)
 {
     static const struct {
         long lost;
@@ -203,7 +197,6 @@ static void lost_writes_are_found(void **state)
                 {140, "large"}, {1500, "large"}, {-1, ""}};
     struct t_tar t = {0};
     char name[16];
-    (void)state;
 
     for (int i = 0; i < 131; i++) {
         snprintf(name, sizeof name, "f%d", i % 130);
@@ -224,14 +217,4 @@ static void lost_writes_are_found(void **state)
         archive_run_done(&r);
     }
     free(t.data);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_failed_system_call_is_reported),
-        cmocka_unit_test(short_writes_are_continued),
-        cmocka_unit_test(lost_writes_are_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/archive/test_archive_gnu.c - archives as GNU tar writes them, in each of its formats. */
 #include <fcntl.h>
-#include <setjmp.h>
 #include <spawn.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
 /* --- Archives of GNU tar --- */
 
@@ -96,7 +91,7 @@ static bool file_is_sparse(const char *dir, const char *name)
     return st.st_blocks * 512 < HOLE / 2;
 }
 
-static void every_gnu_tar_format_is_unpacked(void **state)
+TEST(every_gnu_tar_format_is_unpacked)
 {
     static const struct {
         char *format, *sparse;
@@ -113,7 +108,6 @@ static void every_gnu_tar_format_is_unpacked(void **state)
         {"--format=pax", "--sparse-version=1.0", true},
     };
     char from[FIXTURE_DIR], to[FIXTURE_DIR + 8], name[250];
-    (void)state;
 
     memset(name, 'n', sizeof name);
     memcpy(name, "sub/", 4);
@@ -152,12 +146,4 @@ static void every_gnu_tar_format_is_unpacked(void **state)
         fixture_remove(from);
         archive_run_done(&r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_gnu_tar_format_is_unpacked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

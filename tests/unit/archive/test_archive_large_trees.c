@@ -9,16 +9,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "archive/hard_links.h"
 #include "archive/pack.h"
@@ -30,6 +24,7 @@
 #include "decant/cleanup.h"
 #include "export/tree_file.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 enum { FILES = 300, SMALL_BUFFER = 1000 };
 
@@ -223,9 +218,8 @@ static void assert_order_and_links(const struct dc_buf *tar)
     (void)fts_close(walk);
 }
 
-static void spilled_list_gives_the_same_archive(void **state)
+TEST_WITH(spilled_list_gives_the_same_archive, set_up, tear_down)
 {
-    (void)state;
     make_tree();
     dc_autobuf struct dc_buf in_memory = read_archive(NULL);
     assert_int_equal(test.spill_files, 0);
@@ -238,12 +232,11 @@ static void spilled_list_gives_the_same_archive(void **state)
     assert_true(test.most_runs > 10 && test.largest_buffer <= SMALL_BUFFER);
 }
 
-static void list_stays_in_memory_if_it_cannot_spill(void **state)
+TEST_WITH(list_stays_in_memory_if_it_cannot_spill, set_up, tear_down)
 {
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     make_tree();
     dc_autobuf struct dc_buf want = read_archive(NULL);
     test.shrinks = true;
@@ -261,12 +254,11 @@ static void list_stays_in_memory_if_it_cannot_spill(void **state)
 }
 
 /* Block boundaries depend on these hashes, which are those of version 0.5.0. */
-static void path_hashes_are_stable(void **state)
+TEST_WITH(path_hashes_are_stable, set_up, tear_down)
 {
     struct dc_tar_member m[3];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(mkdirat(root, "sub", 0700), 0);
     write_file("sub/\xff file", "", 0);
     struct dc_tar_file *t = open_tar(NULL);
@@ -284,13 +276,12 @@ static bool append_bytes(void *buf, const void *data, size_t len)
     return dc_buf_add(buf, data, len);
 }
 
-static void spilled_links_give_the_same_stream(void **state)
+TEST_WITH(spilled_links_give_the_same_stream, set_up, tear_down)
 {
     dc_autobuf struct dc_buf in_memory = DC_BUF(DC_GIB), spilled = DC_BUF(DC_GIB);
     char left_out[DC_LEFT_OUT_SIZE];
     struct dc_err err = {0};
 
-    (void)state;
     make_tree();
     assert_int_equal(dc_pack_write(dir, NULL, &(struct dc_pack_out){append_bytes, &in_memory},
                                    left_out, &err),
@@ -304,12 +295,11 @@ static void spilled_links_give_the_same_stream(void **state)
 }
 
 /* The stride is the number of buckets, so each device's inodes form one chain. */
-static void colliding_inodes_are_told_apart(void **state)
+TEST_WITH(colliding_inodes_are_told_apart, set_up, tear_down)
 {
     enum { INODES = 200, STRIDE = 2097143 };
     struct dc_err err = {0};
 
-    (void)state;
     test.shrinks = true;
     struct hard_links l = {.inodes = spool_in_spill_dir(NULL)};
     for (uint64_t i = 0, first; i < 2 * INODES; i++) {
@@ -323,14 +313,13 @@ static void colliding_inodes_are_told_apart(void **state)
 
 /* --- Work that must not grow quadratically --- */
 
-static void fast_reader_does_not_close_the_file_of_a_slow_one(void **state)
+TEST_WITH(fast_reader_does_not_close_the_file_of_a_slow_one, set_up, tear_down)
 {
     enum { OTHERS = 40, PIECE = 3000 };
     static char content[4 * PIECE];
     struct dc_tar_member m[2];
     struct dc_err err = {0};
 
-    (void)state;
     for (int i = 0; i <= OTHERS; i++)
         write_file((char[]){(char)('a' + i), '\0'}, content, sizeof content);
     struct dc_tar_file *t = open_tar(NULL);
@@ -351,12 +340,11 @@ static int fail_for_any_name(void *arg, const char *name, struct dc_err *err)
     return strcmp(name, "kept") == 0 ? 0 : dc_fail(err, DC_EXISTS, 0, "%s is left", name);
 }
 
-static void clearing_opens_each_directory_once(void **state)
+TEST_WITH(clearing_opens_each_directory_once, set_up, tear_down)
 {
     struct dc_err err = {0};
     char name[32];
 
-    (void)state;
     for (int i = 0; i < FILES; i++) {
         (void)snprintf(name, sizeof name, "%d", i);
         assert_int_equal(mkdirat(root, name, 0700), 0);
@@ -370,12 +358,11 @@ static void clearing_opens_each_directory_once(void **state)
     assert_int_equal(faccessat(root, "kept", F_OK, 0), 0);
 }
 
-static void clearing_goes_deeper_than_it_keeps_directories_open(void **state)
+TEST_WITH(clearing_goes_deeper_than_it_keeps_directories_open, set_up, tear_down)
 {
     char path[PATH_MAX] = ".", file[PATH_MAX + 16];
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t depth = 0; depth < 70; depth++) {
         (void)snprintf(file, sizeof file, "%s/side", path);
         assert_int_equal(mkdirat(root, file, 0700), 0);
@@ -388,14 +375,13 @@ static void clearing_goes_deeper_than_it_keeps_directories_open(void **state)
     assert_int_equal(dc_dir_each(root, fail_for_any_name, NULL, &err), 0);
 }
 
-static void path_limit_is_the_one_that_the_error_reports(void **state)
+TEST_WITH(path_limit_is_the_one_that_the_error_reports, set_up, tear_down)
 {
     enum { LONGEST = 4092 };
     char path[PATH_MAX] = "";
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < LONGEST; i++) {
         path[i] = i % 200 == 199 ? '/' : 'a';
         if (path[i] == '/')
@@ -414,7 +400,7 @@ static void path_limit_is_the_one_that_the_error_reports(void **state)
 }
 
 /* The links are cheaper to create than files. They make an index of over 20 MiB. */
-static void index_of_a_huge_directory_is_refused_before_it_is_sorted(void **state)
+TEST_WITH(index_of_a_huge_directory_is_refused_before_it_is_sorted, set_up, tear_down)
 {
     enum { NAMES = 40000 };
     struct dc_tar_file *t = open_tar(NULL);
@@ -422,7 +408,6 @@ static void index_of_a_huge_directory_is_refused_before_it_is_sorted(void **stat
     struct dc_err err = {0};
     struct dc_tree_file f;
 
-    (void)state;
     write_file("file", "", 0);
     for (int i = 0; i < NAMES; i++) {
         (void)snprintf(name, sizeof name, "%0*d", NAME_MAX, i);
@@ -432,24 +417,4 @@ static void index_of_a_huge_directory_is_refused_before_it_is_sorted(void **stat
     assert_non_null(strstr(err.msg, "too many files to be listed"));
     assert_in_range(test.largest_sort, 1, 9 * DC_MIB);
     dc_tar_file_close(t);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(spilled_list_gives_the_same_archive),
-        TEST(list_stays_in_memory_if_it_cannot_spill),
-        TEST(path_hashes_are_stable),
-        TEST(spilled_links_give_the_same_stream),
-        TEST(colliding_inodes_are_told_apart),
-        TEST(fast_reader_does_not_close_the_file_of_a_slow_one),
-        TEST(clearing_opens_each_directory_once),
-        TEST(clearing_goes_deeper_than_it_keeps_directories_open),
-        TEST(path_limit_is_the_one_that_the_error_reports),
-        TEST(index_of_a_huge_directory_is_refused_before_it_is_sorted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

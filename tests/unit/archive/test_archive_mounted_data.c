@@ -2,16 +2,10 @@
 /* unit/archive/test_archive_mounted_data.c - which mounts below a directory count as data. */
 #include <fcntl.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "archive/mounted_data.h"
 #include "archive/virtual_tar.h"
@@ -19,6 +13,7 @@
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 /* Makes a new directory the current one, in a mount namespace of this process. */
 static void enter_fixture(char dir[FIXTURE_DIR])
@@ -38,7 +33,7 @@ static void leave_fixture(const char *dir)
     fixture_remove(dir);
 }
 
-static void only_mounts_with_files_are_found(void **state)
+TEST(only_mounts_with_files_are_found)
 {
     static const struct {
         const char *path, *type, *content, *found;
@@ -55,7 +50,6 @@ static void only_mounts_with_files_are_found(void **state)
     char dir[FIXTURE_DIR], path[PATH_MAX], found[PATH_MAX];
     struct dc_err err = {0};
 
-    (void)state;
     enter_fixture(dir);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_int_equal(mkdir(rows[i].path, 0700), 0);
@@ -80,14 +74,13 @@ static bool is_never_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
-static void bind_mount_of_the_same_file_system_is_stored(void **state)
+TEST(bind_mount_of_the_same_file_system_is_stored)
 {
     const struct dc_export_cancel_hook watch = {is_never_stopped, NULL};
     char dir[FIXTURE_DIR], found[PATH_MAX], bytes[16384];
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     enter_fixture(dir);
     assert_true(mkdir("../other", 0700) == 0 && mkdir("../other/orders", 0700) == 0);
     assert_int_equal(mount("../other", "srv", NULL, MS_BIND, NULL), 0);
@@ -99,14 +92,4 @@ static void bind_mount_of_the_same_file_system_is_stored(void **state)
     dc_tar_file_close(t);
     assert_int_equal(umount("srv"), 0);
     leave_fixture(dir);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_mounts_with_files_are_found),
-        cmocka_unit_test(bind_mount_of_the_same_file_system_is_stored),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

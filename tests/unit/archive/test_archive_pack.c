@@ -7,10 +7,6 @@
 #include <fcntl.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,8 +18,6 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "archive/list_entries.h"
 #include "archive/pack.h"
 #include "archive/pax_header.h"
@@ -33,6 +27,7 @@
 #include "decant/cleanup.h"
 #include "export/tree_stream.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 int __wrap_syncfs(int fd);
 int __wrap_syncfs(int fd)
@@ -246,20 +241,18 @@ static void check_whole_tree(pack_fn *pack)
     fixture_remove(dir);
 }
 
-static void packed_tree_unpacks_unchanged(void **state)
+TEST(packed_tree_unpacks_unchanged)
 {
-    (void)state;
     check_whole_tree(pack_stream);
     check_whole_tree(read_tar_file);
 }
 
-static void tree_that_changed_after_listing_is_not_served(void **state)
+TEST(tree_that_changed_after_listing_is_not_served)
 {
     char dir[FIXTURE_DIR], bytes[4096];
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "file", "hello", 5, 0);
     assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
@@ -272,13 +265,12 @@ static void tree_that_changed_after_listing_is_not_served(void **state)
 }
 
 /* The archive keeps its size, and the modification time is set back. */
-static void overwritten_file_is_reported_by_name(void **state)
+TEST(overwritten_file_is_reported_by_name)
 {
     char dir[FIXTURE_DIR], bytes[4096];
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "orders", "hello", 5, 0);
     const struct stat listed = look(dir, "orders");
@@ -296,12 +288,11 @@ static void overwritten_file_is_reported_by_name(void **state)
 }
 
 /* Until a flush, the file system reports the written range as unwritten too. */
-static void unflushed_data_in_preallocated_file_is_stored(void **state)
+TEST(unflushed_data_in_preallocated_file_is_stored)
 {
     char dir[FIXTURE_DIR];
     struct archive_run r = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "log", "", 0, 0);
     dc_autoclose int fd = open(at(dir, "log"), O_WRONLY | O_CLOEXEC);
@@ -311,6 +302,44 @@ static void unflushed_data_in_preallocated_file_is_stored(void **state)
     same(dir, r.dir, "log");
     archive_run_done(&r);
     fixture_remove(dir);
+}
+
+static bool expect_long_name(void *count, const char *path, uint64_t size)
+{
+    assert_string_equal(path, LONG_NAME);
+    assert_int_equal(size, DC_MIB);
+    ++*(int *)count;
+    return true;
+}
+
+/* libarchive writes these headers as it did for Decant 0.6.0. */
+TEST(listing_has_the_whole_names_of_old_archives)
+{
+    static const int filters[] = {ARCHIVE_FILTER_NONE, ARCHIVE_FILTER_GZIP};
+    struct archive_entry *e = archive_entry_new();
+
+    archive_entry_set_pathname(e, LONG_NAME);
+    archive_entry_set_mode(e, S_IFREG | 0600);
+    archive_entry_set_size(e, DC_MIB);
+    archive_entry_sparse_add_entry(e, 0, 512);
+    for (size_t i = 0; i < DC_LEN(filters); i++) {
+        dc_autoclose int fd = memfd_create("tar", MFD_CLOEXEC);
+        struct archive *a = archive_write_new();
+        int count = 0;
+
+        assert_true(archive_write_set_format_pax(a) == ARCHIVE_OK &&
+                    archive_write_add_filter(a, filters[i]) == ARCHIVE_OK &&
+                    archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK &&
+                    archive_write_open_fd(a, fd) == ARCHIVE_OK);
+        for (int n = 0; n < 2; n++)
+            assert_true(archive_write_header(a, e) == ARCHIVE_OK &&
+                        archive_write_data(a, "x", 1) == 1);
+        assert_int_equal(archive_write_free(a), ARCHIVE_OK);
+        assert_int_equal(
+            dc_archive_list_entries(fd, expect_long_name, &count, &(struct dc_err){0}), 0);
+        assert_int_equal(count, 2);
+    }
+    archive_entry_free(e);
 }
 
 static unsigned scans_for_holes, sparse_headers;
@@ -331,44 +360,6 @@ int __wrap_pax_header_write(struct pax_writer *w, struct archive_entry *e,
 {
     sparse_headers += map->count > 0;
     return __real_pax_header_write(w, e, map, ret, err);
-}
-
-/* There are more files than stay open, and they are read backwards in unaligned pieces. */
-static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
-{
-    enum { FILES = 20, EXTENTS = 9, PIECE = 3001 };
-    char dir[FIXTURE_DIR], piece[PIECE];
-    struct dc_tar_file *t = NULL;
-    struct dc_err err = {0};
-
-    (void)state;
-    fixture_dir(dir);
-    for (int i = 0; i < FILES * EXTENTS; i++)
-        put(dir, (char[]){(char)('a' + i / EXTENTS), '\0'}, &i, sizeof i, i % EXTENTS * DC_MIB);
-    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
-    dc_autofree char *whole = malloc(dc_tar_file_size(t));
-    assert_int_equal(dc_tar_file_read(t, 0, whole, dc_tar_file_size(t), &err), 0);
-
-    scans_for_holes = sparse_headers = 0;
-    for (uint64_t end = dc_tar_file_size(t); end >= PIECE; end -= PIECE) {
-        assert_int_equal(dc_tar_file_read(t, end - PIECE, piece, PIECE, &err), 0);
-        assert_memory_equal(piece, whole + end - PIECE, PIECE);
-    }
-    assert_int_equal(scans_for_holes, 0);
-    assert_int_equal(sparse_headers, FILES);
-
-    struct dc_tar_member members[3];
-    assert_int_equal(dc_tar_file_get_members(t, 0, DC_LEN(members), members, &err), 0);
-
-    /* A change is noticed although the file is still open. */
-    put(dir, "a", "x", 1, EXTENTS * DC_MIB);
-    assert_int_equal(dc_tar_file_read(t, members[1].content, piece, PIECE, &err), -1);
-    assert_int_equal(err.kind, DC_CHANGED);
-    dc_err_clear(&err);
-    assert_int_equal(unlink(at(dir, "b")), 0);
-    assert_int_equal(dc_tar_file_read(t, members[2].content, piece, PIECE, &err), -1);
-    dc_tar_file_close(t);
-    fixture_remove(dir);
 }
 
 /*
@@ -398,14 +389,13 @@ ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t
     return (ssize_t)size;
 }
 
-static void oversized_attributes_are_left_out_and_reported(void **state)
+TEST(oversized_attributes_are_left_out_and_reported)
 {
     char dir[FIXTURE_DIR], text[DC_LEFT_OUT_SIZE];
     struct archive_run r = {0};
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "heavy", "hello", 5, 0);
     (void)copy(dir, read_tar_file, &r);
@@ -423,7 +413,7 @@ struct acl {
     struct posix_acl_xattr_entry line[5];
 };
 
-static void acls_survive_packing(void **state)
+TEST(acls_survive_packing)
 {
     /* owner rwx, user 1234 r-x, group r--, mask rwx, others nothing */
     const struct acl acl = {.head.a_version = POSIX_ACL_XATTR_VERSION,
@@ -437,7 +427,6 @@ static void acls_survive_packing(void **state)
     struct archive_run r = {0};
     struct acl got;
 
-    (void)state;
     if (geteuid() != 0)
         skip_without("root");
     fixture_dir(dir);
@@ -454,7 +443,7 @@ static void acls_survive_packing(void **state)
 }
 
 /* The file is larger than a socket buffer, so it is still being read when it changes. */
-static void file_that_changes_while_packed_fails_the_stream(void **state)
+TEST(file_that_changes_while_packed_fails_the_stream)
 {
     dc_autofree char *bytes = calloc(1, 8 * DC_MIB);
     char dir[FIXTURE_DIR], head[4096];
@@ -462,7 +451,6 @@ static void file_that_changes_while_packed_fails_the_stream(void **state)
     struct dc_err err = {0};
     size_t len = 0;
 
-    (void)state;
     fixture_dir(dir);
     memset(bytes, 'x', 8 * DC_MIB);
     put(dir, "large", bytes, 8 * DC_MIB, 0);
@@ -503,22 +491,20 @@ static void assert_copy_does_not_grow(uint64_t extents, uint64_t step)
     fixture_remove(dir);
 }
 
-static void fragmented_file_keeps_its_content_and_holes(void **state)
+TEST(fragmented_file_keeps_its_content_and_holes)
 {
-    (void)state;
     assert_copy_does_not_grow(200, 64 * DC_KIB + 4096);
     assert_copy_does_not_grow(200, 16 * DC_KIB);
 }
 
 /* Each level has a file before and after its subdirectory, in any order of names. */
-static void deep_tree_is_packed_with_few_descriptors(void **state)
+TEST(deep_tree_is_packed_with_few_descriptors)
 {
     enum { LEVELS = 600 };
     char dir[FIXTURE_DIR], path[4096] = ".";
     pack_fn *const packers[] = {pack_stream, read_tar_file};
     struct rlimit before;
 
-    (void)state;
     fixture_dir(dir);
     for (int i = 0; i < LEVELS; i++) {
         put(at(dir, path), "a", "a", 1, 0);
@@ -540,45 +526,6 @@ static void deep_tree_is_packed_with_few_descriptors(void **state)
     fixture_remove(dir);
 }
 
-static bool expect_long_name(void *count, const char *path, uint64_t size)
-{
-    assert_string_equal(path, LONG_NAME);
-    assert_int_equal(size, DC_MIB);
-    ++*(int *)count;
-    return true;
-}
-
-/* libarchive writes these headers as it did for Decant 0.6.0. */
-static void listing_has_the_whole_names_of_old_archives(void **state)
-{
-    static const int filters[] = {ARCHIVE_FILTER_NONE, ARCHIVE_FILTER_GZIP};
-    struct archive_entry *e = archive_entry_new();
-
-    (void)state;
-    archive_entry_set_pathname(e, LONG_NAME);
-    archive_entry_set_mode(e, S_IFREG | 0600);
-    archive_entry_set_size(e, DC_MIB);
-    archive_entry_sparse_add_entry(e, 0, 512);
-    for (size_t i = 0; i < DC_LEN(filters); i++) {
-        dc_autoclose int fd = memfd_create("tar", MFD_CLOEXEC);
-        struct archive *a = archive_write_new();
-        int count = 0;
-
-        assert_true(archive_write_set_format_pax(a) == ARCHIVE_OK &&
-                    archive_write_add_filter(a, filters[i]) == ARCHIVE_OK &&
-                    archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK &&
-                    archive_write_open_fd(a, fd) == ARCHIVE_OK);
-        for (int n = 0; n < 2; n++)
-            assert_true(archive_write_header(a, e) == ARCHIVE_OK &&
-                        archive_write_data(a, "x", 1) == 1);
-        assert_int_equal(archive_write_free(a), ARCHIVE_OK);
-        assert_int_equal(
-            dc_archive_list_entries(fd, expect_long_name, &count, &(struct dc_err){0}), 0);
-        assert_int_equal(count, 2);
-    }
-    archive_entry_free(e);
-}
-
 static bool refuse_bytes(void *arg, const void *data, size_t len)
 {
     (void)arg, (void)data, (void)len;
@@ -586,13 +533,12 @@ static bool refuse_bytes(void *arg, const void *data, size_t len)
 }
 
 /* The headers of the links fill the writer's buffer, so one of them gets the error. */
-static void packing_can_be_cancelled_at_a_hard_link(void **state)
+TEST(packing_can_be_cancelled_at_a_hard_link)
 {
     const struct dc_pack_out out = {.put = refuse_bytes};
     char dir[FIXTURE_DIR], name[16], left_out[DC_LEFT_OUT_SIZE];
     struct dc_err err = {0};
 
-    (void)state;
     fixture_dir(dir);
     put(dir, "file", "", 0, 0);
     for (int i = 0; i < 600; i++) {
@@ -604,22 +550,39 @@ static void packing_can_be_cancelled_at_a_hard_link(void **state)
     fixture_remove(dir);
 }
 
-int main(void)
+/* There are more files than stay open, and they are read backwards in unaligned pieces. */
+TEST(file_read_in_pieces_is_scanned_for_holes_once)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(packed_tree_unpacks_unchanged),
-        cmocka_unit_test(tree_that_changed_after_listing_is_not_served),
-        cmocka_unit_test(overwritten_file_is_reported_by_name),
-        cmocka_unit_test(unflushed_data_in_preallocated_file_is_stored),
-        cmocka_unit_test(listing_has_the_whole_names_of_old_archives),
-        cmocka_unit_test(oversized_attributes_are_left_out_and_reported),
-        cmocka_unit_test(acls_survive_packing),
-        cmocka_unit_test(file_that_changes_while_packed_fails_the_stream),
-        cmocka_unit_test(fragmented_file_keeps_its_content_and_holes),
-        cmocka_unit_test(deep_tree_is_packed_with_few_descriptors),
-        cmocka_unit_test(packing_can_be_cancelled_at_a_hard_link),
-        cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),
-    };
+    enum { FILES = 20, EXTENTS = 9, PIECE = 3001 };
+    char dir[FIXTURE_DIR], piece[PIECE];
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    fixture_dir(dir);
+    for (int i = 0; i < FILES * EXTENTS; i++)
+        put(dir, (char[]){(char)('a' + i / EXTENTS), '\0'}, &i, sizeof i, i % EXTENTS * DC_MIB);
+    assert_int_equal(dc_tar_file_open(dir, NULL, &watch, &t, &err), 0);
+    dc_autofree char *whole = malloc(dc_tar_file_size(t));
+    assert_int_equal(dc_tar_file_read(t, 0, whole, dc_tar_file_size(t), &err), 0);
+
+    scans_for_holes = sparse_headers = 0;
+    for (uint64_t end = dc_tar_file_size(t); end >= PIECE; end -= PIECE) {
+        assert_int_equal(dc_tar_file_read(t, end - PIECE, piece, PIECE, &err), 0);
+        assert_memory_equal(piece, whole + end - PIECE, PIECE);
+    }
+    assert_int_equal(scans_for_holes, 0);
+    assert_int_equal(sparse_headers, FILES);
+
+    struct dc_tar_member members[3];
+    assert_int_equal(dc_tar_file_get_members(t, 0, DC_LEN(members), members, &err), 0);
+
+    /* A change is noticed although the file is still open. */
+    put(dir, "a", "x", 1, EXTENTS * DC_MIB);
+    assert_int_equal(dc_tar_file_read(t, members[1].content, piece, PIECE, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    dc_err_clear(&err);
+    assert_int_equal(unlink(at(dir, "b")), 0);
+    assert_int_equal(dc_tar_file_read(t, members[2].content, piece, PIECE, &err), -1);
+    dc_tar_file_close(t);
+    fixture_remove(dir);
 }

@@ -5,22 +5,17 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 enum { ENTRIES = 4 };
 
@@ -114,10 +109,8 @@ static const struct row {
      "a hard link to itself"},
 };
 
-static void unsafe_entries_are_refused(void **state)
+TEST(unsafe_entries_are_refused)
 {
-    (void)state;
-
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct row *row = &rows[i];
         struct archive_run r;
@@ -145,11 +138,10 @@ static void unsafe_entries_are_refused(void **state)
     }
 }
 
-static void existing_symlink_is_not_followed(void **state)
+TEST(existing_symlink_is_not_followed)
 {
     struct archive_run r;
     char path[256], outside[FIXTURE_DIR];
-    (void)state;
 
     archive_run_init(&r);
     fixture_dir(outside);
@@ -180,12 +172,11 @@ static void existing_symlink_is_not_followed(void **state)
 }
 
 /* Flushing the target would not flush another file system below it. */
-static void entries_below_a_mount_point_are_refused(void **state)
+TEST(entries_below_a_mount_point_are_refused)
 {
     static const char *const names[] = {"m/x", "m/d/x", "m/"};
     struct archive_run r;
     char path[256];
-    (void)state;
 
     archive_run_init(&r);
     (void)snprintf(path, sizeof path, "%s/m", r.dir);
@@ -211,13 +202,12 @@ static void entries_below_a_mount_point_are_refused(void **state)
 }
 
 /* A root file system has many such links. */
-static void symlinks_may_point_outside_but_are_not_followed(void **state)
+TEST(symlinks_may_point_outside_but_are_not_followed)
 {
     static const char *const targets[] = {"/etc/alternatives/x", "../../x", "a/../b"};
     struct archive_run r;
     struct t_tar t = {0};
     char path[256], target[64];
-    (void)state;
 
     archive_run_init(&r);
     for (size_t i = 0; i < DC_LEN(targets); i++)
@@ -246,12 +236,11 @@ static void symlinks_may_point_outside_but_are_not_followed(void **state)
 
 /* --- Allowed on request --- */
 
-static void device_nodes_are_skipped_by_default(void **state)
+TEST(device_nodes_are_skipped_by_default)
 {
     struct archive_run r;
     struct t_tar t = {0};
 
-    (void)state;
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "character", .type = '3'});
     t_tar_add(&t, &(struct t_tar_entry){.name = "block", .type = '4'});
@@ -266,13 +255,12 @@ static void device_nodes_are_skipped_by_default(void **state)
     archive_run_done(&r);
 }
 
-static void fifos_and_device_nodes_are_created_on_request(void **state)
+TEST(fifos_and_device_nodes_are_created_on_request)
 {
     struct archive_run r;
     struct t_tar t = {0};
     char path[256];
     struct stat st;
-    (void)state;
 
     archive_run_init(&r);
     r.options.device_nodes = true;
@@ -307,11 +295,10 @@ static void fifos_and_device_nodes_are_created_on_request(void **state)
 
 /* --- Limits --- */
 
-static void byte_and_entry_limits_are_enforced(void **state)
+TEST(byte_and_entry_limits_are_enforced)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "a", .size = 600});
@@ -334,12 +321,11 @@ static void byte_and_entry_limits_are_enforced(void **state)
     archive_run_done(&r);
 }
 
-static void other_content_than_tar_is_refused(void **state)
+TEST(other_content_than_tar_is_refused)
 {
     static const char *const texts[] = {"<html>no</html>", "PK\003\004", "\x1f\x8b\x08", "x"};
     struct archive_run r;
     char *page = calloc(1, 5000);
-    (void)state;
 
     archive_run_init(&r);
     for (size_t i = 0; i < DC_LEN(texts); i++) {
@@ -358,11 +344,10 @@ static void other_content_than_tar_is_refused(void **state)
     archive_run_done(&r);
 }
 
-static void damaged_header_stops_unpacking(void **state)
+TEST(damaged_header_stops_unpacking)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "a", .text = "x"});
@@ -379,11 +364,10 @@ static void damaged_header_stops_unpacking(void **state)
     archive_run_done(&r);
 }
 
-static void overlong_names_are_refused(void **state)
+TEST(overlong_names_are_refused)
 {
     static const size_t lens[] = {255, 256, 5000};
     char *name = malloc(5001);
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(lens); i++) {
         struct archive_run r;
@@ -405,21 +389,4 @@ static void overlong_names_are_refused(void **state)
         archive_run_done(&r);
     }
     free(name);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unsafe_entries_are_refused),
-        cmocka_unit_test(existing_symlink_is_not_followed),
-        cmocka_unit_test(entries_below_a_mount_point_are_refused),
-        cmocka_unit_test(symlinks_may_point_outside_but_are_not_followed),
-        cmocka_unit_test(device_nodes_are_skipped_by_default),
-        cmocka_unit_test(fifos_and_device_nodes_are_created_on_request),
-        cmocka_unit_test(byte_and_entry_limits_are_enforced),
-        cmocka_unit_test(other_content_than_tar_is_refused),
-        cmocka_unit_test(damaged_header_stops_unpacking),
-        cmocka_unit_test(overlong_names_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,21 +6,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 /* If not 0, syncfs fails with this errno. */
 static int no_syncfs;
@@ -38,10 +33,9 @@ int __wrap_syncfs(int fd)
 
 /* --- Stopping early --- */
 
-static void sink_can_be_closed_at_any_point(void **state)
+TEST(sink_can_be_closed_at_any_point)
 {
     struct t_tar t = {0};
-    (void)state;
 
     archive_sample(&t);
     for (size_t len = 0; len < t.len; len += 1501) {
@@ -59,13 +53,12 @@ static void sink_can_be_closed_at_any_point(void **state)
     free(t.data);
 }
 
-static void failure_is_reported_and_all_buffers_return(void **state)
+TEST(failure_is_reported_and_all_buffers_return)
 {
     struct archive_run r;
     struct t_tar t = {0};
     struct dc_sink *k = NULL;
     struct dc_err err = {0}, again = {0};
-    (void)state;
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "/absolute", .text = "x"});
@@ -91,13 +84,12 @@ static void failure_is_reported_and_all_buffers_return(void **state)
     archive_run_done(&r);
 }
 
-static void sink_lends_a_fixed_number_of_buffers(void **state)
+TEST(sink_lends_a_fixed_number_of_buffers)
 {
     struct archive_run r;
     struct dc_sink *k = NULL;
     struct dc_span span[4] = {0};
     struct dc_err err = {0};
-    (void)state;
 
     archive_run_init(&r);
     assert_int_equal(dc_sink_archive_open(r.dir, &r.options, &k, &err), 0);
@@ -112,32 +104,10 @@ static void sink_lends_a_fixed_number_of_buffers(void **state)
     archive_run_done(&r);
 }
 
-static void target_must_be_an_existing_directory(void **state)
+TEST(directory_is_flushed_once_after_success)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
-
-    archive_run_init(&r);
-    archive_sample(&t);
-    archive_run(&r, t.data, t.len);
-    const char dir[] = "/large";
-    strncat(r.dir, dir, sizeof r.dir - strlen(r.dir) - 1);
-    archive_run(&r, t.data, t.len);
-    assert_int_equal(r.err.kind, DC_BAD_INPUT);
-    r.dir[strlen(r.dir) - 1] = 'f';
-    archive_run(&r, t.data, t.len);
-    assert_int_equal(r.err.kind, DC_NOT_FOUND);
-    r.dir[strlen(r.dir) - strlen(dir)] = '\0';
-    free(t.data);
-    archive_run_done(&r);
-}
-
-static void directory_is_flushed_once_after_success(void **state)
-{
-    struct archive_run r;
-    struct t_tar t = {0};
-    (void)state;
 
     archive_run_init(&r);
     archive_sample(&t);
@@ -159,13 +129,32 @@ static void directory_is_flushed_once_after_success(void **state)
     archive_run_done(&r);
 }
 
-/* --- A disk of 1 MiB --- */
-
-static void full_disk_is_reported_as_no_space(void **state)
+TEST(target_must_be_an_existing_directory)
 {
     struct archive_run r;
     struct t_tar t = {0};
-    (void)state;
+
+    archive_run_init(&r);
+    archive_sample(&t);
+    archive_run(&r, t.data, t.len);
+    const char dir[] = "/large";
+    strncat(r.dir, dir, sizeof r.dir - strlen(r.dir) - 1);
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_BAD_INPUT);
+    r.dir[strlen(r.dir) - 1] = 'f';
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_NOT_FOUND);
+    r.dir[strlen(r.dir) - strlen(dir)] = '\0';
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* --- A disk of 1 MiB --- */
+
+TEST(full_disk_is_reported_as_no_space)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
 
     archive_run_init(&r);
     if (mount("none", r.dir, "tmpfs", 0, "size=1m,nr_inodes=10") != 0) {
@@ -192,17 +181,4 @@ static void full_disk_is_reported_as_no_space(void **state)
     assert_int_equal(umount2(r.dir, MNT_DETACH), 0);
     free(t.data);
     archive_run_done(&r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sink_can_be_closed_at_any_point),
-        cmocka_unit_test(failure_is_reported_and_all_buffers_return),
-        cmocka_unit_test(sink_lends_a_fixed_number_of_buffers),
-        cmocka_unit_test(directory_is_flushed_once_after_success),
-        cmocka_unit_test(target_must_be_an_existing_directory),
-        cmocka_unit_test(full_disk_is_reported_as_no_space),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,19 +5,14 @@
  * tar 1.34 manual. The extents are empty and not adjacent, so there is a map but no data.
  */
 #include <malloc.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
 enum { PIECES_MOST = 400000 };
 
@@ -103,7 +98,7 @@ static void forget_peak(void)
     assert_int_equal(fclose(f), 0);
 }
 
-static void sparse_maps_are_limited_in_size_and_memory(void **state)
+TEST(sparse_maps_are_limited_in_size_and_memory)
 {
     enum { MOST_KIB = 44 * 1024 };
     static const struct {
@@ -119,7 +114,6 @@ static void sparse_maps_are_limited_in_size_and_memory(void **state)
         {add_old_gnu, PIECES_MOST, DC_OK},
         {add_pax, PIECES_MOST, DC_OK},
     };
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct archive_run r;
@@ -141,12 +135,4 @@ static void sparse_maps_are_limited_in_size_and_memory(void **state)
         free(t.data);
         archive_run_done(&r);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sparse_maps_are_limited_in_size_and_memory)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/archive/test_archive_sparse_map.c - maps files whose holes a fake lseek(2) reports. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "archive/sparse_map.h"
 #include "base/num.h"
 #include "base/system/file_system.h"
+#include "lib/test.h"
 
 /* The file has `count` ranges of 4 KiB of data, `step` bytes apart. */
 static const struct row {
@@ -34,7 +29,7 @@ off_t __wrap_lseek(int fd, off_t at, int whence)
     return next < current->count ? next * current->step : -1;
 }
 
-static void files_with_any_holes_count_as_sparse(void **state)
+TEST(files_with_any_holes_count_as_sparse)
 {
     enum { MOST = 32768, PAGE = 4096, FAR = 17 * PAGE, NFS = DC_FS_MAY_HIDE_HOLES };
     static const struct row rows[] = {
@@ -53,7 +48,6 @@ static void files_with_any_holes_count_as_sparse(void **state)
          DC_FILE_SPARSE},
     };
 
-    (void)state;
     for (current = rows; current < rows + DC_LEN(rows); current++) {
         const struct stat st = {.st_size = current->size,
                                 .st_blocks = current->allocated / 512};
@@ -66,11 +60,4 @@ static void files_with_any_holes_count_as_sparse(void **state)
                      map.allocation);
         sparse_map_done(&map);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(files_with_any_holes_count_as_sparse)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

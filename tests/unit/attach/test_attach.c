@@ -1,28 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/attach/test_attach.c - the CSI client, tested against a scripted plugin. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "attach/attach.h"
 #include "attach_bench.h"
 #include "base/num.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 
 static const struct dc_kv pod[] = {{"csi.storage.k8s.io/pod.name", "agent-1"}, {"pool", "own"}};
 
-static void attach_and_detach_make_the_csi_calls_in_order(void **state)
+TEST(attach_and_detach_make_the_csi_calls_in_order)
 {
     struct bench b = {.plugin.stages = true};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     assert_string_equal(b.plugin.calls, "sp");
@@ -54,12 +48,11 @@ static void attach_and_detach_make_the_csi_calls_in_order(void **state)
     bench_close(&b);
 }
 
-static void pod_info_is_sent_only_with_publish(void **state)
+TEST(pod_info_is_sent_only_with_publish)
 {
     struct bench b = {.plugin.stages = true};
     struct dc_csi_volume v = bench_volume;
 
-    (void)state;
     bench_open(&b);
     v.pod_info = (struct dc_kvs){pod, DC_LEN(pod)};
     assert_int_equal(bench_attach(&b, &v), 0);
@@ -70,7 +63,7 @@ static void pod_info_is_sent_only_with_publish(void **state)
     bench_close(&b);
 }
 
-static void node_info_is_validated(void **state)
+TEST(node_info_is_validated)
 {
     char longest[DC_CSI_NODE_ID_MAX + 2];
     const struct {
@@ -89,7 +82,6 @@ static void node_info_is_validated(void **state)
         {"a node ID that is too long", longest, 16, false, NULL, 0},
     };
 
-    (void)state;
     memset(longest, 'n', sizeof longest);
     longest[sizeof longest - 1] = '\0';
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -109,12 +101,25 @@ static void node_info_is_validated(void **state)
     }
 }
 
+/* Otherwise the plain directory would be populated, and the volume would stay empty. */
+TEST(target_without_a_mount_is_refused)
+{
+    struct bench b = {.plugin = {.stages = true, .unmounted = true}};
+
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), -1);
+    assert_int_equal(b.err.kind, DC_DEVICE);
+    assert_non_null(strstr(b.err.msg, "not a mount point"));
+    assert_string_equal(b.plugin.calls, "sput");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
 /* A driver that supports the newer access modes is asked for the exact one. */
-static void newer_access_modes_are_used_if_supported(void **state)
+TEST(newer_access_modes_are_used_if_supported)
 {
     struct bench b = {.plugin = {.stages = true, .multi = true}};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     assert_int_equal(b.plugin.mode,
@@ -123,7 +128,7 @@ static void newer_access_modes_are_used_if_supported(void **state)
     bench_close(&b);
 }
 
-static void driver_socket_comes_from_its_registrar(void **state)
+TEST(driver_socket_comes_from_its_registrar)
 {
     static const struct {
         const char *type, *name, *path; /* `path` is relative to kubelet's directory */
@@ -138,7 +143,6 @@ static void driver_socket_comes_from_its_registrar(void **state)
     struct fake_plugin plugin = {.name = "fake.test"};
     char dir[FIXTURE_DIR];
 
-    (void)state;
     fixture_dir(dir);
     fake_start(&plugin, dir);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -161,11 +165,10 @@ static void driver_socket_comes_from_its_registrar(void **state)
     fixture_remove(dir);
 }
 
-static void driver_without_staging_is_only_asked_to_publish(void **state)
+TEST(driver_without_staging_is_only_asked_to_publish)
 {
     struct bench b = {.plugin.stages = false};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     assert_string_equal(b.plugin.calls, "p");
@@ -176,11 +179,10 @@ static void driver_without_staging_is_only_asked_to_publish(void **state)
     bench_close(&b);
 }
 
-static void target_left_by_the_driver_is_removed(void **state)
+TEST(target_left_by_the_driver_is_removed)
 {
     struct bench b = {.plugin = {.stages = true, .forgetful = true}};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     assert_int_equal(bench_detach(&b), 0);
@@ -192,12 +194,11 @@ static void target_left_by_the_driver_is_removed(void **state)
  * The fake publishes a directory, which is no block device. As kubelet does, a block volume's
  * staging path is sent to a driver that does not stage, too.
  */
-static void block_target_must_be_a_device(void **state)
+TEST(block_target_must_be_a_device)
 {
     struct bench b = {.plugin.stages = false};
     struct dc_csi_volume block = bench_volume;
 
-    (void)state;
     bench_open(&b);
     block.block = true;
     assert_int_equal(dc_csi_paths(b.dir, &block, "fill-1", &b.paths, &b.err), 0);
@@ -211,22 +212,7 @@ static void block_target_must_be_a_device(void **state)
     bench_close(&b);
 }
 
-/* Otherwise the plain directory would be populated, and the volume would stay empty. */
-static void target_without_a_mount_is_refused(void **state)
-{
-    struct bench b = {.plugin = {.stages = true, .unmounted = true}};
-
-    (void)state;
-    bench_open(&b);
-    assert_int_equal(bench_attach(&b, &bench_volume), -1);
-    assert_int_equal(b.err.kind, DC_DEVICE);
-    assert_non_null(strstr(b.err.msg, "not a mount point"));
-    assert_string_equal(b.plugin.calls, "sput");
-    bench_assert_clean(&b);
-    bench_close(&b);
-}
-
-static void wrong_or_starting_driver_is_refused(void **state)
+TEST(wrong_or_starting_driver_is_refused)
 {
     struct fake_plugin wrong = {.name = "other.test"},
                        starting = {.name = "fake.test", .starting = true};
@@ -234,7 +220,6 @@ static void wrong_or_starting_driver_is_refused(void **state)
     struct dc_err err = {0};
     char dir[FIXTURE_DIR];
 
-    (void)state;
     fixture_dir(dir);
     assert_int_equal(dc_csi_node_open(dir, "../x", &node, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
@@ -260,11 +245,10 @@ static void wrong_or_starting_driver_is_refused(void **state)
 }
 
 /* After a restart, the socket may belong to a different driver. */
-static void driver_restart_is_detected(void **state)
+TEST(driver_restart_is_detected)
 {
     struct bench b = {.plugin.stages = true};
 
-    (void)state;
     bench_open(&b);
     assert_true(dc_csi_node_is_unchanged(b.node));
     fake_stop(&b.plugin);
@@ -290,18 +274,5 @@ static int group_end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(attach_and_detach_make_the_csi_calls_in_order),
-        cmocka_unit_test(pod_info_is_sent_only_with_publish),
-        cmocka_unit_test(node_info_is_validated),
-        cmocka_unit_test(target_without_a_mount_is_refused),
-        cmocka_unit_test(newer_access_modes_are_used_if_supported),
-        cmocka_unit_test(driver_socket_comes_from_its_registrar),
-        cmocka_unit_test(driver_without_staging_is_only_asked_to_publish),
-        cmocka_unit_test(target_left_by_the_driver_is_removed),
-        cmocka_unit_test(block_target_must_be_a_device),
-        cmocka_unit_test(wrong_or_starting_driver_is_refused),
-        cmocka_unit_test(driver_restart_is_detected),
-    };
-    return cmocka_run_group_tests(tests, group_begin, group_end);
+    return t_run_tests(group_begin, group_end);
 }

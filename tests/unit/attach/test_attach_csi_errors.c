@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/attach/test_attach_csi_errors.c - how a plugin's status codes are interpreted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "attach/node_plugin.h"
 #include "base/num.h"
+#include "lib/test.h"
 
-static void grpc_codes_are_classified_as_by_kubelet(void **state)
+TEST(grpc_codes_are_classified_as_by_kubelet)
 {
     static const enum dc_csi_outcome want[] = {
         DC_CSI_DONE,      DC_CSI_UNCERTAIN, DC_CSI_FINAL,   DC_CSI_FINAL,     DC_CSI_UNCERTAIN,
@@ -19,7 +13,6 @@ static void grpc_codes_are_classified_as_by_kubelet(void **state)
         DC_CSI_FINAL,     DC_CSI_FINAL,
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(want); i++) {
         assert_int_equal(dc_csi_outcome((int)i), want[i]);
         assert_int_equal(dc_csi_status_to_error_kind((int)i) == DC_OK, i == 0);
@@ -28,9 +21,8 @@ static void grpc_codes_are_classified_as_by_kubelet(void **state)
 }
 
 /* A driver's NOT_FOUND and INVALID_ARGUMENT must not be blamed on the user's image. */
-static void driver_errors_never_blame_the_source(void **state)
+TEST(driver_errors_never_blame_the_source)
 {
-    (void)state;
     for (int code = 1; code <= 16; code++) {
         enum dc_err_kind kind = dc_csi_status_to_error_kind(code);
         assert_true(kind != DC_NOT_FOUND && kind != DC_BAD_INPUT && kind != DC_CORRUPT &&
@@ -40,7 +32,7 @@ static void driver_errors_never_blame_the_source(void **state)
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
-static void access_modes_map_to_csi_modes(void **state)
+TEST(access_modes_map_to_csi_modes)
 {
     static const struct {
         const char *mode;
@@ -57,7 +49,6 @@ static void access_modes_map_to_csi_modes(void **state)
     Csi__V1__VolumeCapability__AccessMode__Mode got;
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         assert_int_equal(dc_csi_access_mode(cases[i].mode, false, &got, &err), 0);
         assert_int_equal(got, cases[i].plain);
@@ -68,7 +59,7 @@ static void access_modes_map_to_csi_modes(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void each_step_implies_what_may_be_staged_or_published(void **state)
+TEST(each_step_implies_what_may_be_staged_or_published)
 {
     static const struct {
         enum dc_csi_step step;
@@ -87,7 +78,6 @@ static void each_step_implies_what_may_be_staged_or_published(void **state)
     };
     enum dc_csi_step got;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         for (int s = DC_CSI_STAGING_UNKNOWN; s <= DC_CSI_STAGING_YES; s++) {
             const struct dc_csi_progress r = {cases[i].step, (enum dc_csi_staging)s};
@@ -102,15 +92,4 @@ static void each_step_implies_what_may_be_staged_or_published(void **state)
     }
     assert_false(dc_csi_step_parse("", &got));
     assert_false(dc_csi_step_parse("stag", &got));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(grpc_codes_are_classified_as_by_kubelet),
-        cmocka_unit_test(driver_errors_never_blame_the_source),
-        cmocka_unit_test(access_modes_map_to_csi_modes),
-        cmocka_unit_test(each_step_implies_what_may_be_staged_or_published),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

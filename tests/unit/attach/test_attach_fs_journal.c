@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/attach/test_attach_fs_journal.c - which mounts ignore their journal. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "attach/fs_journal.h"
 #include "base/num.h"
+#include "lib/test.h"
 
-static void mounts_that_skip_the_journal_are_recognised(void **state)
+TEST(mounts_that_skip_the_journal_are_recognised)
 {
     static const struct {
         const char *line;
@@ -24,28 +18,17 @@ static void mounts_that_skip_the_journal_are_recognised(void **state)
         {"", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         if (dc_csi_mount_skips_journal(rows[i].line) != rows[i].skips)
             fail_msg("%s", rows[i].line);
 }
 
-static void journal_check_needs_an_existing_mount(void **state)
+TEST(journal_check_needs_an_existing_mount)
 {
     const struct dc_csi_volume volume = {.pv_name = "v", .access_mode = "ReadWriteOnce"};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_csi_check_journal(&volume, "/proc", &err), 0);
     assert_int_equal(dc_csi_check_journal(&volume, "/proc/no such mount", &err), -1);
     assert_int_equal(err.kind, DC_DEVICE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(mounts_that_skip_the_journal_are_recognised),
-        cmocka_unit_test(journal_check_needs_an_existing_mount)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

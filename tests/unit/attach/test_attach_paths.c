@@ -1,44 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/attach/test_attach_paths.c - our directories below kubelet's. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "attach/paths.h"
 #include "attach_fixture.h"
 #include "base/num.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 #define CSI "/var/lib/kubelet/plugins/kubernetes.io/csi"
 
-static void block_paths_follow_kubelets_layout(void **state)
+TEST(block_paths_follow_kubelets_layout)
 {
     const struct dc_csi_volume v = {
         .driver = "csi.x", .volume_id = "a/../b", .pv_name = "pvc-1", .block = true};
     struct dc_csi_paths p;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_csi_paths("/var/lib/kubelet", &v, "uid-1", &p, &err), 0);
     assert_string_equal(p.staging, CSI "/volumeDevices/staging/decant-pvc-1");
     assert_string_equal(p.target, CSI "/volumeDevices/publish/decant-pvc-1/uid-1");
     assert_true(dc_csi_paths_ok(&p));
 }
 
-static void mount_paths_contain_the_hashed_volume_id(void **state)
+TEST(mount_paths_contain_the_hashed_volume_id)
 {
     const struct dc_csi_volume v = {.driver = "csi.x", .volume_id = "abc", .pv_name = "pvc-1"};
     struct dc_csi_paths p;
     struct dc_err err = {0};
 
-    (void)state;
     /* FIPS 180-2, appendix B.1: SHA-256 of "abc". */
     assert_int_equal(dc_csi_paths("/var/lib/kubelet", &v, "uid-1", &p, &err), 0);
     assert_string_equal(p.staging,
@@ -50,7 +43,7 @@ static void mount_paths_contain_the_hashed_volume_id(void **state)
     assert_true(dc_csi_paths_ok(&p));
 }
 
-static void unsafe_path_components_are_refused(void **state)
+TEST(unsafe_path_components_are_refused)
 {
     static const struct {
         const char *kubelet, *driver, *pv, *fill;
@@ -60,7 +53,6 @@ static void unsafe_path_components_are_refused(void **state)
         {"/var", "d", "p", NULL},  {"/var", "", "p", "f"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_csi_volume v = {.driver = cases[i].driver,
                                         .volume_id = "id",
@@ -74,7 +66,7 @@ static void unsafe_path_components_are_refused(void **state)
     }
 }
 
-static void long_paths_are_refused_not_truncated(void **state)
+TEST(long_paths_are_refused_not_truncated)
 {
     const struct dc_csi_volume v = {
         .driver = "d", .volume_id = "id", .pv_name = "p", .block = true};
@@ -82,7 +74,6 @@ static void long_paths_are_refused_not_truncated(void **state)
     struct dc_csi_paths p;
     struct dc_err err = {0};
 
-    (void)state;
     memset(kubelet, 'k', sizeof kubelet);
     kubelet[0] = '/';
     kubelet[sizeof kubelet - 1] = '\0';
@@ -97,12 +88,11 @@ static bool is_there(const char *path)
     return stat(path, &st) == 0;
 }
 
-static void only_our_own_directories_are_removed(void **state)
+TEST(only_our_own_directories_are_removed)
 {
     char dir[FIXTURE_DIR], one[128], two[128], base[128];
     struct dc_err err = {0};
 
-    (void)state;
     fixture_dir(dir);
     (void)snprintf(base, sizeof base, "%s/publish", dir);
     (void)snprintf(one, sizeof one, "%s/publish/decant-pv/fill-1", dir);
@@ -125,23 +115,9 @@ static void only_our_own_directories_are_removed(void **state)
     fixture_remove(dir);
 }
 
-static void mount_points_are_recognised(void **state)
+TEST(mount_points_are_recognised)
 {
-    (void)state;
     assert_true(dc_paths_is_mount("/proc"));
     assert_false(dc_paths_is_mount("/proc/self"));
     assert_false(dc_paths_is_mount("/proc/nothing"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_paths_follow_kubelets_layout),
-        cmocka_unit_test(mount_paths_contain_the_hashed_volume_id),
-        cmocka_unit_test(unsafe_path_components_are_refused),
-        cmocka_unit_test(long_paths_are_refused_not_truncated),
-        cmocka_unit_test(only_our_own_directories_are_removed),
-        cmocka_unit_test(mount_points_are_recognised),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

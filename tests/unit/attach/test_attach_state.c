@@ -3,22 +3,17 @@
  * unit/attach/test_attach_state.c - the CSI client: which steps it records, and which it
  * undoes.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "attach/node_plugin.h"
 #include "attach/paths.h"
 #include "attach_bench.h"
 #include "base/num.h"
+#include "lib/test.h"
 
-static void each_call_is_recorded_before_it_is_made(void **state)
+TEST(each_call_is_recorded_before_it_is_made)
 {
     static const struct {
         enum dc_csi_step refused;
@@ -29,7 +24,6 @@ static void each_call_is_recorded_before_it_is_made(void **state)
         {DC_CSI_PUBLISHED, "sput"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct bench b = {.plugin.stages = true, .refuse_at = cases[i].refused};
 
@@ -43,7 +37,7 @@ static void each_call_is_recorded_before_it_is_made(void **state)
 }
 
 /* After a crash, exactly the steps that may have happened are undone, in reverse order. */
-static void detach_undoes_each_recorded_step(void **state)
+TEST(detach_undoes_each_recorded_step)
 {
     static const struct {
         enum dc_csi_step step;
@@ -70,7 +64,6 @@ static void detach_undoes_each_recorded_step(void **state)
         {DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN, false, "u", "unpublishing "},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct bench b = {.plugin.stages = cases[i].stages};
 
@@ -86,7 +79,7 @@ static void detach_undoes_each_recorded_step(void **state)
     }
 }
 
-static void failed_attach_undoes_what_may_have_happened(void **state)
+TEST(failed_attach_undoes_what_may_have_happened)
 {
     static const struct {
         const char *name;
@@ -106,7 +99,6 @@ static void failed_attach_undoes_what_may_have_happened(void **state)
         {"publishing is denied", false, DC_DENIED, DC_DENIED, "spt"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct bench b = {.plugin.stages = true};
 
@@ -128,13 +120,12 @@ static void failed_attach_undoes_what_may_have_happened(void **state)
     }
 }
 
-static void aborted_call_is_retried(void **state)
+TEST(aborted_call_is_retried)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .stage = {DC_BUSY, 1, DC_OK},
                                  .unpublish = {DC_BUSY, 1, DC_OK}}};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     assert_string_equal(b.plugin.calls, "ssp");
@@ -144,11 +135,10 @@ static void aborted_call_is_retried(void **state)
 }
 
 /* The first, uncertain call may have taken effect. */
-static void uncertain_outcome_outlasts_a_final_error(void **state)
+TEST(uncertain_outcome_outlasts_a_final_error)
 {
     struct bench b = {.plugin = {.stages = true, .stage = {DC_BUSY, 1, DC_INTERNAL}}};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), -1);
     assert_int_equal(b.err.kind, DC_DEVICE);
@@ -157,13 +147,12 @@ static void uncertain_outcome_outlasts_a_final_error(void **state)
     bench_close(&b);
 }
 
-static void failed_undo_is_reported(void **state)
+TEST(failed_undo_is_reported)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .publish = {DC_INTERNAL, -1, DC_OK},
                                  .unstage = {DC_INTERNAL, -1, DC_OK}}};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), -1);
     assert_string_equal(b.plugin.calls, "spt");
@@ -178,13 +167,12 @@ static void failed_undo_is_reported(void **state)
     bench_close(&b);
 }
 
-static void detach_of_a_deleted_volume_succeeds(void **state)
+TEST(detach_of_a_deleted_volume_succeeds)
 {
     struct bench b = {.plugin = {.stages = true,
                                  .unpublish = {DC_NOT_FOUND, -1, DC_OK},
                                  .unstage = {DC_NOT_FOUND, -1, DC_OK}}};
 
-    (void)state;
     bench_open(&b);
     b.attach_state.progress = (struct dc_csi_progress){DC_CSI_PUBLISHED, DC_CSI_STAGING_YES};
     assert_int_equal(bench_detach(&b), 0);
@@ -193,11 +181,10 @@ static void detach_of_a_deleted_volume_succeeds(void **state)
 }
 
 /* After the plugin was down, the next call finds it again at once. */
-static void restarted_driver_is_reached_at_once(void **state)
+TEST(restarted_driver_is_reached_at_once)
 {
     struct bench b = {.plugin.stages = true};
 
-    (void)state;
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     fake_stop(&b.plugin);
@@ -230,15 +217,5 @@ static int group_end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_call_is_recorded_before_it_is_made),
-        cmocka_unit_test(detach_undoes_each_recorded_step),
-        cmocka_unit_test(failed_attach_undoes_what_may_have_happened),
-        cmocka_unit_test(aborted_call_is_retried),
-        cmocka_unit_test(uncertain_outcome_outlasts_a_final_error),
-        cmocka_unit_test(failed_undo_is_reported),
-        cmocka_unit_test(detach_of_a_deleted_volume_succeeds),
-        cmocka_unit_test(restarted_driver_is_reached_at_once),
-    };
-    return cmocka_run_group_tests(tests, group_begin, group_end);
+    return t_run_tests(group_begin, group_end);
 }

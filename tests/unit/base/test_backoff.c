@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_backoff.c - waits grow, are capped, and are spread over their upper half. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/backoff.h"
+#include "lib/test.h"
 
-static void delay_doubles_up_to_the_cap(void **state)
+TEST(delay_doubles_up_to_the_cap)
 {
     static const struct {
         unsigned attempt;
@@ -23,37 +17,24 @@ static void delay_doubles_up_to_the_cap(void **state)
     };
     const struct dc_backoff b = {.base_ms = 100, .cap_ms = 1000};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         assert_int_equal(dc_backoff_ms(&b, rows[i].attempt, rows[i].random), rows[i].want);
 }
 
-static void large_numbers_do_not_overflow(void **state)
+TEST(large_numbers_do_not_overflow)
 {
     const struct dc_backoff b = {.base_ms = UINT32_MAX, .cap_ms = UINT32_MAX};
 
-    (void)state;
     assert_int_equal(dc_backoff_ms(&b, 31, UINT32_MAX), UINT32_MAX);
     assert_int_equal(dc_backoff_ms(&b, 99, 0), UINT32_MAX / 2);
 }
 
-static void jitter_goes_either_way(void **state)
+TEST(jitter_goes_either_way)
 {
     const struct dc_backoff b = {.base_ms = 100, .cap_ms = 1000};
 
-    (void)state;
     assert_int_equal(dc_backoff_around_ms(&b, 0, 0), 75);
     assert_int_equal(dc_backoff_around_ms(&b, 0, 255), 125);
     assert_int_equal(dc_backoff_around_ms(&b, 3, 0), 600);
     assert_int_equal(dc_backoff_around_ms(&b, UINT32_MAX, 255), 1250);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(delay_doubles_up_to_the_cap),
-        cmocka_unit_test(large_numbers_do_not_overflow),
-        cmocka_unit_test(jitter_goes_either_way),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/text/buf.c: a buffer never exceeds its maximum, and remembers a failed append. */
 #include "base/text/buf.h"
+#include "lib/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
-static void text_is_appended_and_dropped_in_order(void **state)
+TEST(text_is_appended_and_dropped_in_order)
 {
     dc_autobuf struct dc_buf b = DC_BUF(1000);
 
-    (void)state;
     assert_true(dc_buf_adds(&b, "volume "));
     assert_true(dc_buf_addf(&b, "%d of %s", 3, "four"));
     assert_string_equal(b.data, "volume 3 of four");
@@ -24,11 +19,10 @@ static void text_is_appended_and_dropped_in_order(void **state)
     assert_int_equal(b.len, 0);
 }
 
-static void buffer_never_exceeds_its_maximum(void **state)
+TEST(buffer_never_exceeds_its_maximum)
 {
     dc_autobuf struct dc_buf b = DC_BUF(8);
 
-    (void)state;
     assert_true(dc_buf_adds(&b, "12345678"));
     assert_false(dc_buf_adds(&b, "9"));
     assert_true(b.failed);
@@ -37,11 +31,10 @@ static void buffer_never_exceeds_its_maximum(void **state)
     assert_null(dc_buf_steal(&b));
 }
 
-static void buffer_is_usable_after_a_reset(void **state)
+TEST(buffer_is_usable_after_a_reset)
 {
     dc_autobuf struct dc_buf b = DC_BUF(4);
 
-    (void)state;
     assert_false(dc_buf_addf(&b, "%s", "too long"));
     dc_buf_reset(&b);
     assert_true(dc_buf_adds(&b, "ok"));
@@ -50,22 +43,10 @@ static void buffer_is_usable_after_a_reset(void **state)
     assert_null(b.data);
 }
 
-static void stealing_nothing_is_an_empty_string(void **state)
+TEST(stealing_nothing_is_an_empty_string)
 {
     struct dc_buf b = DC_BUF(4);
     dc_autofree char *s = dc_buf_steal(&b);
 
-    (void)state;
     assert_string_equal(s, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_is_appended_and_dropped_in_order),
-        cmocka_unit_test(buffer_never_exceeds_its_maximum),
-        cmocka_unit_test(buffer_is_usable_after_a_reset),
-        cmocka_unit_test(stealing_nothing_is_an_empty_string),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

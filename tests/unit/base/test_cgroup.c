@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_cgroup.c - the limits of cgroups, in both versions. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "base/system/cgroup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 static char root[FIXTURE_DIR];
 
@@ -30,9 +25,8 @@ static void put(const char *name, const char *line)
     assert_int_equal(fclose(f), 0);
 }
 
-static void lowest_memory_limit_applies_in_cgroup_v2(void **state)
+TEST(lowest_memory_limit_applies_in_cgroup_v2)
 {
-    (void)state;
     fixture_dir(root);
     assert_int_equal(dc_cgroup_find_memory_bytes(root), 0);
     put("proc/self/cgroup", "0::/pod/agent");
@@ -49,9 +43,8 @@ static void lowest_memory_limit_applies_in_cgroup_v2(void **state)
 }
 
 /* A container has its own cgroup mounted at the root, but /proc shows the host's path. */
-static void containers_memory_limit_is_found_in_cgroup_v1(void **state)
+TEST(containers_memory_limit_is_found_in_cgroup_v1)
 {
-    (void)state;
     fixture_dir(root);
     put("proc/self/cgroup", "5:cpu,cpuacct:/pod/agent\n4:memory:/pod/agent\n0::/");
     put("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
@@ -61,9 +54,8 @@ static void containers_memory_limit_is_found_in_cgroup_v1(void **state)
     fixture_remove(root);
 }
 
-static void cpu_quota_gives_the_processor_count(void **state)
+TEST(cpu_quota_gives_the_processor_count)
 {
-    (void)state;
     fixture_dir(root);
     put("proc/self/cgroup", "0::/pod/agent");
     put("sys/fs/cgroup/pod/agent/cpu.max", "max 100000");
@@ -80,14 +72,4 @@ static void cpu_quota_gives_the_processor_count(void **state)
     put("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "250000");
     assert_int_equal(dc_cgroup_find_processors(root), 3);
     fixture_remove(root);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lowest_memory_limit_applies_in_cgroup_v2),
-        cmocka_unit_test(containers_memory_limit_is_found_in_cgroup_v1),
-        cmocka_unit_test(cpu_quota_gives_the_processor_count)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_checksum_list.c - lists of checksums, as distributions publish them and as people save them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/crypto/checksum_list.h"
 #include "base/num.h"
+#include "lib/test.h"
 
 #define MD5   "0123456789abcdef0123456789abcdef"
 #define OURS  MD5 MD5
 #define OTHER "ffffffffffffffffffffffffffffffff" MD5
 
-static void checksum_is_found_in_each_list_format(void **state)
+TEST(checksum_is_found_in_each_list_format)
 {
     static const char *const lists[] = {
         OTHER "  other.img\n" OURS "  my disk.img\n" OTHER "  my disk.img.gz\n",
@@ -37,7 +32,6 @@ static void checksum_is_found_in_each_list_format(void **state)
         OURS "  disk-1.2.img\n\n",
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(lists); i++) {
         char sum[DC_DIGEST_TEXT] = "";
         struct dc_err err = {0};
@@ -48,19 +42,18 @@ static void checksum_is_found_in_each_list_format(void **state)
     }
 }
 
-static void full_path_wins_over_the_basename(void **state)
+TEST(full_path_wins_over_the_basename)
 {
     static const char list[] =
         OTHER "  d.img\n" OURS "  ./amd64/d.img\n" OTHER "  arm64/d.img\n";
     char sum[DC_DIGEST_TEXT] = "";
 
-    (void)state;
     assert_int_equal(
         dc_checksum_list_find(list, strlen(list), "amd64/d.img", sum, &(struct dc_err){0}), 0);
     assert_string_equal(sum, "sha256:" OURS);
 }
 
-static void unusable_list_is_explained(void **state)
+TEST(unusable_list_is_explained)
 {
     static const char *const rows[][2] = {
         {"", "none of its 0 checksums"},
@@ -73,7 +66,6 @@ static void unusable_list_is_explained(void **state)
          "UTF-16"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char sum[DC_DIGEST_TEXT];
         struct dc_err err = {0};
@@ -82,15 +74,4 @@ static void unusable_list_is_explained(void **state)
             dc_checksum_list_find(rows[i][0], strlen(rows[i][0]), "disk.img", sum, &err), -1);
         assert_non_null(strstr(err.msg, rows[i][1]));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checksum_is_found_in_each_list_format),
-        cmocka_unit_test(full_path_wins_over_the_basename),
-        cmocka_unit_test(unusable_list_is_explained),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

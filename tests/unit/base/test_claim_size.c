@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The PVC size that a disk needs, and the largest disk that fits into a PVC. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/volume/claim_size.h"
+#include "lib/test.h"
 
-static void pvc_size_follows_the_disk_size(void **state)
+TEST(pvc_size_follows_the_disk_size)
 {
     static const struct {
         uint64_t disk, block, least, needed;
@@ -27,7 +21,6 @@ static void pvc_size_follows_the_disk_size(void **state)
         {UINT64_MAX / 2, UINT64_MAX / 2 + 1, 9812097911548280832ull, 9812097911548280832ull},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_int_equal(dc_claim_needed_bytes(rows[i].disk, true), rows[i].block);
         assert_int_equal(dc_claim_min_bytes(rows[i].disk, true), rows[i].block);
@@ -40,7 +33,7 @@ static void pvc_size_follows_the_disk_size(void **state)
  * KiB that df shows as available in a new ext4, by the MiB of its volume and the KiB of its blocks (e2fsprogs 1.47,
  * Linux 6).
  */
-static void disk_fits_into_a_new_ext4(void **state)
+TEST(disk_fits_into_a_new_ext4)
 {
     static const struct {
         uint64_t volume_mib, with_1, with_4;
@@ -54,7 +47,6 @@ static void disk_fits_into_a_new_ext4(void **state)
         {2048, 1976145, 1976145}, {4096, 4030156, 4030156},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         uint64_t bytes = DC_MIN(rows[i].with_1, rows[i].with_4) * DC_KIB;
         uint64_t disk = 0;
@@ -68,9 +60,8 @@ static void disk_fits_into_a_new_ext4(void **state)
 }
 
 /* This also holds if the driver rounds the size up. */
-static void requested_pvc_size_holds_the_disk(void **state)
+TEST(requested_pvc_size_holds_the_disk)
 {
-    (void)state;
     for (uint64_t disk = DC_MIB; disk < 4 * DC_GIB; disk += DC_MIB) {
         uint64_t claim = dc_claim_needed_bytes(disk, false);
 
@@ -82,7 +73,7 @@ static void requested_pvc_size_holds_the_disk(void **state)
 }
 
 /* MiB that df shows as available in a new XFS, by the MiB of its volume (xfsprogs 6.1, Linux 6). */
-static void disk_fits_into_a_new_xfs(void **state)
+TEST(disk_fits_into_a_new_xfs)
 {
     static const struct {
         uint64_t volume, available;
@@ -90,7 +81,6 @@ static void disk_fits_into_a_new_xfs(void **state)
                 {700, 600},   {1024, 922},  {1100, 997},   {1500, 1394},
                 {2048, 1938}, {4096, 3972}, {10240, 10073}};
 
-    (void)state;
     assert_int_equal(dc_claim_needed_in_xfs(0), 0);
     assert_int_equal(dc_claim_needed_in_xfs(1), 300 * DC_MIB);
     assert_int_equal(dc_claim_needed_in_xfs(UINT64_MAX), UINT64_MAX);
@@ -103,7 +93,7 @@ static void disk_fits_into_a_new_xfs(void **state)
     }
 }
 
-static void request_grows_until_the_files_fit(void **state)
+TEST(request_grows_until_the_files_fit)
 {
     /* Sizes are in MiB. */
     static const struct {
@@ -123,7 +113,6 @@ static void request_grows_until_the_files_fit(void **state)
         {1024, 10, 200000000, 6347658},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         assert_int_equal(
             dc_claim_fit_files(rows[i].request * DC_MIB, rows[i].data * DC_MIB, rows[i].inodes),
@@ -131,16 +120,4 @@ static void request_grows_until_the_files_fit(void **state)
     assert_int_equal(dc_claim_fit_files(0, UINT64_MAX, UINT64_MAX), UINT64_MAX);
     assert_int_equal(dc_claim_count_ext4_inodes(480 * DC_MIB), 122880);
     assert_int_equal(dc_claim_count_ext4_inodes(512 * DC_MIB), 32768);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pvc_size_follows_the_disk_size),
-        cmocka_unit_test(disk_fits_into_a_new_ext4),
-        cmocka_unit_test(disk_fits_into_a_new_xfs),
-        cmocka_unit_test(request_grows_until_the_files_fit),
-        cmocka_unit_test(requested_pvc_size_holds_the_disk),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

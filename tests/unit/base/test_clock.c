@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/time/clock.c: formatting and parsing the API's timestamps. */
 #include "base/time/clock.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "lib/test.h"
 
 #include "base/num.h"
 
-static void times_round_trip_through_rfc3339(void **state)
+TEST(times_round_trip_through_rfc3339)
 {
     static const int64_t times[] = {0, 1, 1767225599999, 1767225600000, 4102444800123};
     char text[DC_RFC3339_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(times); i++) {
         int64_t ms = -1;
 
@@ -29,7 +22,7 @@ static void times_round_trip_through_rfc3339(void **state)
     }
 }
 
-static void rfc3339_text_is_parsed_or_refused(void **state)
+TEST(rfc3339_text_is_parsed_or_refused)
 {
     static const struct {
         const char *text;
@@ -55,21 +48,10 @@ static void rfc3339_text_is_parsed_or_refused(void **state)
         {"yesterday", -1},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         int64_t ms = -1;
 
         assert_int_equal(dc_clock_parse(cases[i].text, &ms), cases[i].ms >= 0);
         assert_true(ms == cases[i].ms);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(times_round_trip_through_rfc3339),
-        cmocka_unit_test(rfc3339_text_is_parsed_or_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/test_crc.c - known values; blocks agree with single bytes, and pieces in any order with the whole. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/crypto/crc.h"
 #include "base/num.h"
+#include "lib/test.h"
 
 /* The check values of the catalogue of CRC algorithms. */
 static const struct {
@@ -19,11 +13,10 @@ static const struct {
 
 static uint8_t noise[1000];
 
-static void digits_have_the_known_values(void **state)
+TEST(digits_have_the_known_values)
 {
     struct dc_crc c;
 
-    (void)state;
     for (size_t k = 0; k < DC_LEN(algorithms); k++) {
         assert_true(dc_crc_init(&c, algorithms[k].name));
         assert_int_equal(dc_crc_add(&c, 0, "123456789", 9), algorithms[k].of_digits);
@@ -31,11 +24,10 @@ static void digits_have_the_known_values(void **state)
     assert_false(dc_crc_init(&c, "crc64"));
 }
 
-static void crc_is_the_same_for_any_split(void **state)
+TEST(crc_is_the_same_for_any_split)
 {
     struct dc_crc c;
 
-    (void)state;
     for (size_t k = 0; k < DC_LEN(algorithms); k++) {
         uint64_t whole = 0;
 
@@ -53,12 +45,11 @@ static void crc_is_the_same_for_any_split(void **state)
     }
 }
 
-static void pieces_may_be_terabytes_apart(void **state)
+TEST(pieces_may_be_terabytes_apart)
 {
     uint64_t in_steps = 12345;
     struct dc_crc c;
 
-    (void)state;
     assert_true(dc_crc_init(&c, "crc64nvme"));
     for (unsigned i = 0; i < 5000; i++)
         in_steps = dc_crc_shift(&c, in_steps, DC_GIB);
@@ -67,13 +58,7 @@ static void pieces_may_be_terabytes_apart(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(digits_have_the_known_values),
-        cmocka_unit_test(crc_is_the_same_for_any_split),
-        cmocka_unit_test(pieces_may_be_terabytes_apart),
-    };
-
     for (size_t i = 0; i < sizeof noise; i++)
         noise[i] = (uint8_t)(i * 2654435761u >> 13);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/crypto/digest.c: known answers, and every way a checksum can be written wrongly. */
 #include "base/crypto/digest.h"
+#include "lib/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 
-static void digests_match_published_test_vectors(void **state)
+TEST(digests_match_published_test_vectors)
 {
     /* FIPS 180-2 and RFC 1321: the digests of "abc". */
     static const char *const want[][2] = {
@@ -22,7 +18,6 @@ static void digests_match_published_test_vectors(void **state)
                    "2192992a274fc1a836ba3c23a3feebbd454d4423643ce80e2a9ac94fa54ca49f"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(want); i++) {
         struct dc_err err = {0};
         struct dc_digest *d;
@@ -37,13 +32,12 @@ static void digests_match_published_test_vectors(void **state)
     }
 }
 
-static void saved_state_resumes_the_digest(void **state)
+TEST(saved_state_resumes_the_digest)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
     static const size_t at[] = {0, 1, 63, 64, 65, 127, 128, 129, 999, 1000};
     unsigned char bytes[1000];
 
-    (void)state;
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (unsigned char)(i * 7 + i / 251);
     for (size_t i = 0; i < DC_LEN(names) * DC_LEN(at); i++) {
@@ -76,14 +70,13 @@ static void saved_state_resumes_the_digest(void **state)
 }
 
 /* OpenSSL would write past its buffer if it trusted these states. */
-static void broken_states_are_refused(void **state)
+TEST(broken_states_are_refused)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
     struct dc_err err = {0};
     uint8_t saved[DC_DIGEST_STATE + 1] = {0};
     struct dc_digest *d, *sha256;
 
-    (void)state;
     assert_int_equal(dc_digest_new("sha256", &sha256, &err), 0);
     for (size_t i = 0; i < DC_LEN(names); i++) {
         assert_int_equal(dc_digest_new(names[i], &d, &err), 0);
@@ -120,29 +113,27 @@ static void broken_states_are_refused(void **state)
     dc_digest_free(sha256);
 }
 
-static void sha256_hex_matches_the_test_vector(void **state)
+TEST(sha256_hex_matches_the_test_vector)
 {
     struct dc_err err = {0};
     char hex[DC_SHA256_HEX];
 
-    (void)state;
     assert_int_equal(dc_sha256_hex("abc", 3, hex, &err), 0);
     assert_string_equal(hex,
                         "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
-static void unknown_algorithm_is_named(void **state)
+TEST(unknown_algorithm_is_named)
 {
     struct dc_err err = {0};
     struct dc_digest *d;
 
-    (void)state;
     assert_int_equal(dc_digest_new("crc32", &d, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "crc32"));
 }
 
-static void checksum_text_is_normalised_or_refused(void **state)
+TEST(checksum_text_is_normalised_or_refused)
 {
     static const struct {
         const char *text, *want,
@@ -174,7 +165,6 @@ static void checksum_text_is_normalised_or_refused(void **state)
         {"", NULL, "does not specify an algorithm"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         char text[DC_DIGEST_TEXT] = "untouched";
@@ -187,14 +177,13 @@ static void checksum_text_is_normalised_or_refused(void **state)
     }
 }
 
-static void sha256_round_trips_through_base64(void **state)
+TEST(sha256_round_trips_through_base64)
 {
     char hex[DC_SHA256_HEX], digest[DC_DIGEST_TEXT] = "sha256:", again[DC_DIGEST_TEXT];
     char text[DC_SHA256_BASE64];
     uint8_t bytes[DC_SHA256_BYTES];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_sha256_hex("", 0, hex, &err), 0);
     memcpy(digest + strlen(digest), hex, sizeof hex);
     dc_sha256_bytes(digest, bytes);
@@ -202,18 +191,4 @@ static void sha256_round_trips_through_base64(void **state)
     assert_string_equal(text, "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
     assert_true(dc_sha256_from_base64(text, again));
     assert_string_equal(again, digest);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(digests_match_published_test_vectors),
-        cmocka_unit_test(saved_state_resumes_the_digest),
-        cmocka_unit_test(broken_states_are_refused),
-        cmocka_unit_test(sha256_hex_matches_the_test_vector),
-        cmocka_unit_test(unknown_algorithm_is_named),
-        cmocka_unit_test(checksum_text_is_normalised_or_refused),
-        cmocka_unit_test(sha256_round_trips_through_base64),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

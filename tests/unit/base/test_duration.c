@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_duration.c - which durations are accepted, and their length. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/duration.h"
+#include "lib/test.h"
 
-static void units_are_added_and_rounded_up_to_seconds(void **state)
+TEST(units_are_added_and_rounded_up_to_seconds)
 {
     static const struct {
         const char *text;
@@ -20,7 +14,6 @@ static void units_are_added_and_rounded_up_to_seconds(void **state)
                 {"1ms", 1},       {"1000ms", 1},         {"1001ms", 2},   {"500ms500ms", 1},
                 {"1m1ms", 61},    {"36500d", 3153600000}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         uint64_t s = 7;
 
@@ -29,7 +22,7 @@ static void units_are_added_and_rounded_up_to_seconds(void **state)
     }
 }
 
-static void invalid_and_overflowing_durations_are_refused(void **state)
+TEST(invalid_and_overflowing_durations_are_refused)
 {
     static const char *const rows[] = {"",
                                        "30",
@@ -48,20 +41,10 @@ static void invalid_and_overflowing_durations_are_refused(void **state)
                                        "999999999999999d",
                                        "9999999999999999999ms9999999999999999999ms"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         uint64_t s = 7;
 
         if (dc_duration_parse(rows[i], &s) || s != 7)
             fail_msg("%s", rows[i]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(units_are_added_and_rounded_up_to_seconds),
-        cmocka_unit_test(invalid_and_overflowing_durations_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

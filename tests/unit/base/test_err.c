@@ -3,20 +3,15 @@
  * base/err.c: the first cause wins, context is prepended, and truncation splits no character.
  */
 #include "base/err.h"
+#include "lib/test.h"
 
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
-static void context_is_prepended_to_the_message(void **state)
+TEST(context_is_prepended_to_the_message)
 {
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_fail(&err, DC_DEVICE, ENOENT, "open %s", "/dev/x"), -1);
     assert_int_equal(dc_wrap(&err, "fill %d", 7), -1);
     assert_int_equal(err.kind, DC_DEVICE);
@@ -27,11 +22,10 @@ static void context_is_prepended_to_the_message(void **state)
     assert_int_equal(err.kind, DC_OK);
 }
 
-static void long_texts_are_cut_between_characters(void **state)
+TEST(long_texts_are_cut_between_characters)
 {
     char name[600];
 
-    (void)state;
     memset(name, 'x', sizeof name);
     name[sizeof name - 1] = '\0';
     for (size_t shift = 500; shift < 511; shift++) {
@@ -51,9 +45,8 @@ static void long_texts_are_cut_between_characters(void **state)
     }
 }
 
-static void each_kind_has_a_unique_reason_and_a_grpc_code(void **state)
+TEST(each_kind_has_a_unique_reason_and_a_grpc_code)
 {
-    (void)state;
     for (int k = DC_OK + 1; k <= DC_NOT_REPLAYED; k++) {
         const char *reason = dc_err_reason((enum dc_err_kind)k);
 
@@ -66,11 +59,10 @@ static void each_kind_has_a_unique_reason_and_a_grpc_code(void **state)
     assert_true(dc_err_retryable(DC_REMOTE));
 }
 
-static void fields_outlast_any_text(void **state)
+TEST(fields_outlast_any_text)
 {
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_fail_http(&err, DC_NOT_FOUND, 410, "%600s", "gone"), -1);
     (void)dc_err_set_checksum_differs(&err);
     (void)dc_wrap(&err, "%600s", "context");
@@ -89,22 +81,20 @@ static void fields_outlast_any_text(void **state)
     assert_true(dc_err_is_temporary(&err));
 }
 
-static void a_text_of_the_full_length_is_no_field(void **state)
+TEST(a_text_of_the_full_length_is_no_field)
 {
     struct dc_err err = {.kind = DC_DEVICE};
 
-    (void)state;
     memset(err.msg, 'x', sizeof err.msg - 1);
     assert_int_equal(dc_err_http_status(&err), 0);
     (void)dc_wrap(&err, "context");
     assert_int_equal(dc_err_http_status(&err), 0);
 }
 
-static void error_round_trips_through_a_record(void **state)
+TEST(error_round_trips_through_a_record)
 {
     struct dc_err err = {0}, back;
 
-    (void)state;
     (void)dc_fail_http(&err, DC_CANCELLED, 503, "it answers 404 ");
     struct dc_err_record record = dc_err_to_record(&err);
     assert_string_equal(record.remedy, "Retry");
@@ -115,7 +105,7 @@ static void error_round_trips_through_a_record(void **state)
     assert_false(dc_err_is_temporary(&back));
 }
 
-static void records_of_the_released_version_get_fields(void **state)
+TEST(records_of_the_released_version_get_fields)
 {
     static const struct {
         const char *reason, *message;
@@ -134,7 +124,6 @@ static void records_of_the_released_version_get_fields(void **state)
         {"AccessDenied", "NodeStageVolume: no", .temporary = true, .remedy = DC_REMEDY_RETRY},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct dc_err_record record = {cases[i].reason, cases[i].message, "",
                                              .temporary = cases[i].temporary};
@@ -145,18 +134,4 @@ static void records_of_the_released_version_get_fields(void **state)
         assert_int_equal(dc_err_checksum_differs(&err), cases[i].checksum_differs);
         assert_int_equal(dc_err_remedy(&err), cases[i].remedy);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(context_is_prepended_to_the_message),
-        cmocka_unit_test(long_texts_are_cut_between_characters),
-        cmocka_unit_test(each_kind_has_a_unique_reason_and_a_grpc_code),
-        cmocka_unit_test(fields_outlast_any_text),
-        cmocka_unit_test(a_text_of_the_full_length_is_no_field),
-        cmocka_unit_test(error_round_trips_through_a_record),
-        cmocka_unit_test(records_of_the_released_version_get_fields),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,21 +3,16 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 static int count(void *arg, const char *name, struct dc_err *err)
 {
@@ -46,13 +41,12 @@ static int open_fixture(char path[FIXTURE_DIR])
     return dir;
 }
 
-static void written_file_is_read_back_within_a_limit(void **state)
+TEST(written_file_is_read_back_within_a_limit)
 {
     char path[FIXTURE_DIR], *text = NULL;
     int dir = open_fixture(path);
     struct dc_err err = {0}, large = {0}, folder = {0};
 
-    (void)state;
     assert_int_equal(dc_file_read(dir, "f", 8, &text, &err), 0);
     assert_null(text);
     assert_int_equal(dc_file_write(dir, "f", "longer", &err), 0);
@@ -72,13 +66,12 @@ static void written_file_is_read_back_within_a_limit(void **state)
     fixture_remove(path);
 }
 
-static void failed_write_leaves_no_file(void **state)
+TEST(failed_write_leaves_no_file)
 {
     char path[FIXTURE_DIR], name[256];
     int dir = open_fixture(path);
     struct dc_err err = {0}, too_long = {0};
 
-    (void)state;
     assert_int_equal(mkdirat(dir, "taken", 0700), 0);
     assert_int_equal(dc_file_write(dir, "taken", "x", &err), -1);
     assert_int_equal(err.kind, DC_DEVICE);
@@ -91,13 +84,12 @@ static void failed_write_leaves_no_file(void **state)
     fixture_remove(path);
 }
 
-static void only_flat_directories_are_erased(void **state)
+TEST(only_flat_directories_are_erased)
 {
     char path[FIXTURE_DIR];
     int dir = open_fixture(path);
     struct dc_err err = {0}, deep = {0};
 
-    (void)state;
     assert_int_equal(dc_dir_erase(dir, "absent", &err), 0);
     assert_int_equal(mkdirat(dir, "d", 0700), 0);
     int sub = openat(dir, "d", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -112,21 +104,19 @@ static void only_flat_directories_are_erased(void **state)
     fixture_remove(path);
 }
 
-static void errno_maps_to_an_error_kind(void **state)
+TEST(errno_maps_to_an_error_kind)
 {
-    (void)state;
     assert_int_equal(dc_file_error_kind(ENOSPC), DC_EXHAUSTED);
     assert_int_equal(dc_file_error_kind(EDQUOT), DC_EXHAUSTED);
     assert_int_equal(dc_file_error_kind(EFBIG), DC_NO_SPACE);
     assert_int_equal(dc_file_error_kind(EIO), DC_DEVICE);
 }
 
-static void read_is_short_only_at_the_end(void **state)
+TEST(read_is_short_only_at_the_end)
 {
     char path[FIXTURE_DIR], got[8];
     int dir = open_fixture(path);
 
-    (void)state;
     dc_autoclose int fd = openat(dir, "f", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     dc_autoclose int closed_to_writes = openat(dir, "f", O_RDONLY | O_CLOEXEC);
     assert_int_equal(dc_file_write_at(fd, "abc", 3, 2), 3);
@@ -152,12 +142,11 @@ int __wrap_openat(int dir, const char *name, int flags, int mode)
     return -1;
 }
 
-static void anonymous_file_leaves_no_name(void **state)
+TEST(anonymous_file_leaves_no_name)
 {
     char path[FIXTURE_DIR], got[3];
     int dir = open_fixture(path);
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         nameless = i > 0;
         dc_autoclose int fd = dc_file_create_anonymous(dir, "name");
@@ -172,11 +161,10 @@ static void anonymous_file_leaves_no_name(void **state)
 }
 
 /* By the second close, another thread may have reused the number. */
-static void descriptor_is_closed_only_once(void **state)
+TEST(descriptor_is_closed_only_once)
 {
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC), first = fd;
 
-    (void)state;
     assert_true(fd >= 0);
     dc_close_at(&fd);
     int other = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -184,18 +172,4 @@ static void descriptor_is_closed_only_once(void **state)
     dc_close_at(&fd);
     assert_true(fcntl(other, F_GETFD) >= 0);
     close(other);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(written_file_is_read_back_within_a_limit),
-        cmocka_unit_test(failed_write_leaves_no_file),
-        cmocka_unit_test(only_flat_directories_are_erased),
-        cmocka_unit_test(errno_maps_to_an_error_kind),
-        cmocka_unit_test(read_is_short_only_at_the_end),
-        cmocka_unit_test(anonymous_file_leaves_no_name),
-        cmocka_unit_test(descriptor_is_closed_only_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/text/json.c: accessors return nothing for missing values and wrong types. */
 #include "base/text/json.h"
+#include "lib/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
 static const char text[] = "{\"metadata\":{\"name\":\"p\",\"labels\":{\"a.b/c\":\"v\"},"
                            "\"annotations\":{\"x/y\":\"z\",\"nul\":\"a\\u0000b\"}},"
                            "\"spec\":{\"size\":\"10Ki\",\"n\":9007199254740993,\"on\":true,"
                            "\"claimRef\":{\"uid\":\"u-1\"}}}";
 
-static void paths_return_only_values_of_the_right_type(void **state)
+TEST(paths_return_only_values_of_the_right_type)
 {
     struct dc_err err = {0};
     dc_autojson json_t *j = NULL;
 
-    (void)state;
     assert_int_equal(dc_json_parse(text, strlen(text), &j, &err), 0);
     assert_string_equal(dc_json_str(j, "spec.claimRef.uid"), "u-1");
     assert_null(dc_json_str(j, "spec.claimRef.uid.more"));
@@ -38,12 +33,11 @@ static void paths_return_only_values_of_the_right_type(void **state)
     assert_null(dc_json_at(NULL, "spec"));
 }
 
-static void labels_and_annotations_are_found_by_key(void **state)
+TEST(labels_and_annotations_are_found_by_key)
 {
     struct dc_err err = {0};
     dc_autojson json_t *j = NULL;
 
-    (void)state;
     assert_int_equal(dc_json_parse(text, strlen(text), &j, &err), 0);
     assert_string_equal(dc_json_label(j, "a.b/c"), "v");
     assert_string_equal(dc_json_annotation(j, "x/y"), "z");
@@ -51,12 +45,11 @@ static void labels_and_annotations_are_found_by_key(void **state)
     assert_null(dc_json_label(j, "x/y"));
 }
 
-static void parse_error_gives_the_line(void **state)
+TEST(parse_error_gives_the_line)
 {
     static const char *const bad[] = {"", "{", "{\"a\":1,\"a\":2}", "[1,2] x",
                                       "{\"a\":\"\xff\"}"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         struct dc_err err = {0};
         json_t *j = NULL;
@@ -68,14 +61,13 @@ static void parse_error_gives_the_line(void **state)
     }
 }
 
-static void find_returns_the_first_matching_element(void **state)
+TEST(find_returns_the_first_matching_element)
 {
     struct dc_err err = {0};
     static const char list[] = "[{\"type\":\"A\",\"n\":1},3,{\"type\":\"B\",\"n\":2},"
                                "{\"type\":\"B\",\"n\":3},{\"type\":4}]";
     dc_autojson json_t *array = NULL;
 
-    (void)state;
     assert_int_equal(dc_json_parse(list, strlen(list), &array, &err), 0);
     assert_int_equal(dc_json_int(dc_json_find(array, "type", "A"), "n"), 1);
     assert_int_equal(dc_json_int(dc_json_find(array, "type", "B"), "n"), 2); /* the first */
@@ -85,14 +77,13 @@ static void find_returns_the_first_matching_element(void **state)
     assert_null(dc_json_find(NULL, "type", "A"));
 }
 
-static void conditions_are_found_by_type(void **state)
+TEST(conditions_are_found_by_type)
 {
     dc_autojson json_t *object =
         json_pack("{s{s[{ss ss} {ss ss}]}}", "status", "conditions", "type", "Bound", "status",
                   "True", "type", "Ready", "status", "False");
     const json_t *ready = json_array_get(dc_json_at(object, "status.conditions"), 1);
 
-    (void)state;
     assert_ptr_equal(dc_json_condition(object, "Ready"), ready);
     assert_ptr_equal(dc_json_status_condition(dc_json_at(object, "status"), "Ready"), ready);
     assert_null(dc_json_condition(object, "Other"));
@@ -101,24 +92,22 @@ static void conditions_are_found_by_type(void **state)
     assert_false(dc_json_has_condition(object, "Ready"));
 }
 
-static void an_unusable_annotation_is_empty(void **state)
+TEST(an_unusable_annotation_is_empty)
 {
     dc_autojson json_t *j = json_loads(text, JSON_ALLOW_NUL, NULL);
 
-    (void)state;
     assert_string_equal(dc_json_annotation_or_empty(j, "x/y"), "z");
     assert_string_equal(dc_json_annotation_or_empty(j, "nul"), "");
     assert_string_equal(dc_json_annotation_or_empty(j, "other"), "");
     assert_string_equal(dc_json_annotation_or_empty(NULL, "x/y"), "");
 }
 
-static void times_are_read_and_written(void **state)
+TEST(times_are_read_and_written)
 {
     dc_autojson json_t *j =
         json_pack("{ss ss so so}", "exact", "1970-01-01T00:01:01.500Z", "bad", "soon", "first",
                   dc_time_to_json(1), "last", dc_time_to_json(INT64_MAX));
 
-    (void)state;
     assert_int_equal(dc_time_ms(j, "exact"), 61500);
     assert_int_equal(dc_time_s(j, "exact"), 61);
     assert_int_equal(dc_time_s(j, "bad"), 0);
@@ -130,18 +119,4 @@ static void times_are_read_and_written(void **state)
     assert_string_equal(dc_json_str(j, "last"), "9999-12-31T23:59:59Z");
     assert_null(dc_time_to_json(0));
     assert_null(dc_time_to_json(-1));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_return_only_values_of_the_right_type),
-        cmocka_unit_test(labels_and_annotations_are_found_by_key),
-        cmocka_unit_test(parse_error_gives_the_line),
-        cmocka_unit_test(find_returns_the_first_matching_element),
-        cmocka_unit_test(conditions_are_found_by_type),
-        cmocka_unit_test(an_unusable_annotation_is_empty),
-        cmocka_unit_test(times_are_read_and_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

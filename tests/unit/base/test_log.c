@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_log.c - lines as they stand on standard error. */
 #include "decant/log.h"
+#include "lib/test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 
@@ -43,7 +38,7 @@ static size_t end(struct said *s)
     return len;
 }
 
-static void values_are_quoted_when_they_must(void **state)
+TEST(values_are_quoted_when_they_must)
 {
     static const struct {
         const char *value, *want;
@@ -60,7 +55,6 @@ static void values_are_quoted_when_they_must(void **state)
         {"gr\xc3\xbc\xc3\x9f", " k=gr\xc3\xbc\xc3\x9f\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct said s = begin();
 
@@ -75,11 +69,10 @@ static void values_are_quoted_when_they_must(void **state)
     }
 }
 
-static void long_lines_are_cut_and_ended(void **state)
+TEST(long_lines_are_cut_and_ended)
 {
     char big[6000];
 
-    (void)state;
     memset(big, 'x', sizeof big - 1);
     big[sizeof big - 1] = '\0';
     struct said s = begin();
@@ -89,11 +82,10 @@ static void long_lines_are_cut_and_ended(void **state)
     assert_ptr_equal(strchr(s.text, '\n'), s.text + 4095);
 }
 
-static void failures_are_logged_with_kind_and_location(void **state)
+TEST(failures_are_logged_with_kind_and_location)
 {
     struct dc_err err = {0};
 
-    (void)state;
     (void)dc_fail(&err, DC_BUSY, 0, "held by another");
     struct said s = begin();
     dc_log_err(DC_LOG_ERROR, "node", "fill failed", &err,
@@ -104,11 +96,10 @@ static void failures_are_logged_with_kind_and_location(void **state)
     assert_non_null(strstr(s.text, " error=\"held by another\"\n"));
 }
 
-static void nothing_is_logged_below_the_threshold(void **state)
+TEST(nothing_is_logged_below_the_threshold)
 {
     struct dc_err err = {.kind = DC_BUSY};
 
-    (void)state;
     struct said s = begin();
     dc_log_set_threshold(DC_LOG_ERROR);
     dc_log(DC_LOG_WARN, "fill", "not told");
@@ -138,14 +129,13 @@ static void take(void *arg, enum dc_log_level level, const char *text, size_t le
     snprintf(t->text, sizeof t->text, "%s", text);
 }
 
-static void a_writer_gets_the_lines(void **state)
+TEST(a_writer_gets_the_lines)
 {
     struct taken t = {0};
     const struct dc_log_writer writer = {.line = take, .arg = &t};
     struct dc_err err = {.kind = DC_BUSY};
     char big[6000];
 
-    (void)state;
     memset(big, 'x', sizeof big - 1);
     big[sizeof big - 1] = '\0';
     struct said s = begin();
@@ -171,24 +161,10 @@ static void a_writer_gets_the_lines(void **state)
     assert_null(strstr(s.text, "taken"));
 }
 
-static void log_levels_are_parsed_by_name(void **state)
+TEST(log_levels_are_parsed_by_name)
 {
-    (void)state;
     assert_int_equal(dc_log_level_parse("debug"), DC_LOG_DEBUG);
     assert_int_equal(dc_log_level_parse("error"), DC_LOG_ERROR);
     assert_int_equal(dc_log_level_parse("loud"), -1);
     assert_int_equal(dc_log_level_parse(""), -1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_are_quoted_when_they_must),
-        cmocka_unit_test(long_lines_are_cut_and_ended),
-        cmocka_unit_test(failures_are_logged_with_kind_and_location),
-        cmocka_unit_test(nothing_is_logged_below_the_threshold),
-        cmocka_unit_test(a_writer_gets_the_lines),
-        cmocka_unit_test(log_levels_are_parsed_by_name),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/num.c: parsing, formatting and checked arithmetic. */
 #include "base/num.h"
+#include "lib/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
-static void arithmetic_detects_overflow_and_decodes_bytes(void **state)
+TEST(arithmetic_detects_overflow_and_decodes_bytes)
 {
     uint64_t r = 7;
 
-    (void)state;
     assert_false(dc_add(UINT64_MAX, 1, &r));
     assert_false(dc_mul(UINT64_MAX / 2 + 1, 2, &r));
     assert_int_equal(r, 7);
@@ -28,11 +23,10 @@ static void arithmetic_detects_overflow_and_decodes_bytes(void **state)
     assert_int_equal(dc_le16("\x02\xff"), 0xff02);
 }
 
-static void any_nonzero_byte_is_detected(void **state)
+TEST(any_nonzero_byte_is_detected)
 {
     char b[4096] = {0};
 
-    (void)state;
     assert_true(dc_all_zero(b, 0));
     for (size_t at = 0; at < sizeof b; at += 511) {
         assert_true(dc_all_zero(b, sizeof b));
@@ -43,7 +37,7 @@ static void any_nonzero_byte_is_detected(void **state)
     }
 }
 
-static void kubernetes_quantities_are_parsed(void **state)
+TEST(kubernetes_quantities_are_parsed)
 {
     static const struct {
         const char *text;
@@ -76,7 +70,6 @@ static void kubernetes_quantities_are_parsed(void **state)
         {"0x10", UINT64_MAX},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         uint64_t got = UINT64_MAX;
         bool ok = dc_parse_quantity(cases[i].text, &got);
@@ -86,11 +79,10 @@ static void kubernetes_quantities_are_parsed(void **state)
     }
 }
 
-static void only_plain_decimals_are_parsed(void **state)
+TEST(only_plain_decimals_are_parsed)
 {
     uint64_t n = 1;
 
-    (void)state;
     assert_true(dc_parse_u64("18446744073709551615", &n));
     assert_true(n == UINT64_MAX);
     assert_false(dc_parse_u64("18446744073709551616", &n));
@@ -99,26 +91,13 @@ static void only_plain_decimals_are_parsed(void **state)
     assert_false(dc_parse_u64("-1", &n));
 }
 
-static void sizes_are_formatted_with_binary_units(void **state)
+TEST(sizes_are_formatted_with_binary_units)
 {
     char text[DC_SIZE_TEXT];
 
-    (void)state;
     assert_string_equal(dc_size_text(0, text), "0 bytes");
     assert_string_equal(dc_size_text(1023, text), "1023 bytes");
     assert_string_equal(dc_size_text(1536, text), "1.50 KiB");
     assert_string_equal(dc_size_text(64 * DC_MIB, text), "64.0 MiB");
     assert_string_equal(dc_size_text(UINT64_MAX, text), "16.0 EiB");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(arithmetic_detects_overflow_and_decodes_bytes),
-        cmocka_unit_test(any_nonzero_byte_is_detected),
-        cmocka_unit_test(kubernetes_quantities_are_parsed),
-        cmocka_unit_test(only_plain_decimals_are_parsed),
-        cmocka_unit_test(sizes_are_formatted_with_binary_units),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

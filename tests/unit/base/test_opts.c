@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/program/opts.c: every kind of option, and every mistake a person can make with one. */
 #include "base/program/opts.h"
+#include "lib/test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 
@@ -80,14 +76,13 @@ static enum dc_opts_result parse(struct settings *s, char *said, size_t cap, int
     return answer;
 }
 
-static void every_option_kind_is_parsed(void **state)
+TEST(every_option_kind_is_parsed)
 {
     char *argv[] = {"prog",     "--fast", "--dir",    "/d", "--writers=8",
                     "--memory", "64Mi",   "--driver", "a",  "--driver=b"};
     struct settings s;
     char said[512];
 
-    (void)state;
     assert_int_equal(parse(&s, said, sizeof said, 10, argv), DC_OPTS_RUN);
     assert_string_equal(said, "");
     assert_true(s.fast);
@@ -99,7 +94,7 @@ static void every_option_kind_is_parsed(void **state)
     assert_null(s.drivers.item[2]);
 }
 
-static void short_options_can_be_combined(void **state)
+TEST(short_options_can_be_combined)
 {
     static char *lines[][5] = {{"prog", "-fq", "-d", "/d", "-w8"},
                                {"prog", "-q", "-fd/d", "--writers", "8"},
@@ -107,7 +102,6 @@ static void short_options_can_be_combined(void **state)
     struct settings s;
     char said[512];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(lines); i++) {
         assert_int_equal(parse(&s, said, sizeof said, 5, lines[i]), DC_OPTS_RUN);
         assert_true(s.fast && s.quiet);
@@ -116,7 +110,7 @@ static void short_options_can_be_combined(void **state)
     }
 }
 
-static void optional_argument_is_accepted_and_documented(void **state)
+TEST(optional_argument_is_accepted_and_documented)
 {
     const char *first = NULL, *second = NULL;
     const struct dc_opt none[] = {{.name = NULL}};
@@ -132,7 +126,6 @@ static void optional_argument_is_accepted_and_documented(void **state)
     char *text = NULL;
     size_t len = 0;
 
-    (void)state;
     assert_int_equal(dc_opts_parse(p, 2, (char *[]){"do", "a"}), DC_OPTS_RUN);
     assert_string_equal(first, "a");
     assert_null(second);
@@ -147,7 +140,7 @@ static void optional_argument_is_accepted_and_documented(void **state)
     free(text);
 }
 
-static void help_shows_short_options(void **state)
+TEST(help_shows_short_options)
 {
     bool all;
     const char *ns;
@@ -168,7 +161,6 @@ static void help_shows_short_options(void **state)
     size_t len = 0;
     FILE *out = open_memstream(&text, &len);
 
-    (void)state;
     dc_program_help(NULL, p, out);
     dc_tool_manual(&tool, out);
     assert_string_equal(dc_tool_complete(&tool, 3, (char *[]){"tool", "do", "-n"}, "", out),
@@ -180,7 +172,7 @@ static void help_shows_short_options(void **state)
     free(text);
 }
 
-static void usage_errors_are_explained(void **state)
+TEST(usage_errors_are_explained)
 {
     static const struct {
         char *argv[4];
@@ -201,7 +193,6 @@ static void usage_errors_are_explained(void **state)
         {{"prog", "--memory", "64gigs"}, 3, "not a size"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct settings s;
         char said[512];
@@ -213,7 +204,7 @@ static void usage_errors_are_explained(void **state)
     }
 }
 
-static void static_tables_store_into_their_own_settings(void **state)
+TEST(static_tables_store_into_their_own_settings)
 {
     static const struct dc_opt first[] = {
         DC_OPTION(struct settings, writers, U64, "writers", "N", "threads", .max = 8),
@@ -229,7 +220,6 @@ static void static_tables_store_into_their_own_settings(void **state)
     struct dc_opt opts[4] = {0};
     const struct dc_program program = {.name = "prog", .opts = opts};
 
-    (void)state;
     dc_opts_append(opts, DC_LEN(opts), first, &a);
     dc_opts_append(opts, DC_LEN(opts), second, &b);
     assert_int_equal(dc_opts_parse(&program, DC_LEN(argv), argv), DC_OPTS_RUN);
@@ -238,7 +228,7 @@ static void static_tables_store_into_their_own_settings(void **state)
     assert_string_equal(b.dir, "d");
 }
 
-static void durations_are_stored_as_seconds(void **state)
+TEST(durations_are_stored_as_seconds)
 {
     static const struct {
         char *text;
@@ -255,25 +245,10 @@ static void durations_are_stored_as_seconds(void **state)
     };
     const struct dc_program program = {.name = "prog", .opts = opts};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *argv[] = {"prog", "--wait", rows[i].text};
 
         assert_int_equal(dc_opts_parse(&program, DC_LEN(argv), argv), DC_OPTS_RUN);
         assert_int_equal(seconds, rows[i].seconds);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_option_kind_is_parsed),
-        cmocka_unit_test(short_options_can_be_combined),
-        cmocka_unit_test(optional_argument_is_accepted_and_documented),
-        cmocka_unit_test(help_shows_short_options),
-        cmocka_unit_test(usage_errors_are_explained),
-        cmocka_unit_test(static_tables_store_into_their_own_settings),
-        cmocka_unit_test(durations_are_stored_as_seconds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_pasted.c - invisible characters and other accidents in pasted values. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
+#include "lib/test.h"
 
-static void line_ends_and_byte_order_marks_are_trimmed(void **state)
+TEST(line_ends_and_byte_order_marks_are_trimmed)
 {
     static const struct {
         const char *text, *left;
@@ -28,7 +23,6 @@ static void line_ends_and_byte_order_marks_are_trimmed(void **state)
         {"\"pw\"", "\"pw\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[32];
 
@@ -38,7 +32,7 @@ static void line_ends_and_byte_order_marks_are_trimmed(void **state)
     }
 }
 
-static void control_characters_are_reported_by_position(void **state)
+TEST(control_characters_are_reported_by_position)
 {
     static const struct {
         const char *text, *says; /* NULL: fine */
@@ -50,7 +44,6 @@ static void control_characters_are_reported_by_position(void **state)
         {"\x7f", "character 1 is the control character 0x7f"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
 
@@ -62,7 +55,7 @@ static void control_characters_are_reported_by_position(void **state)
 #define BEGIN "-----BEGIN CERTIFICATE-----\n"
 #define END   "-----END CERTIFICATE-----\n"
 
-static void certificates_are_extracted_from_pasted_text(void **state)
+TEST(certificates_are_extracted_from_pasted_text)
 {
     static const struct {
         const char *text, *left; /* NULL: refused */
@@ -81,7 +74,6 @@ static void certificates_are_extracted_from_pasted_text(void **state)
         {BEGIN "AA==\n" END BEGIN "BB", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autobuf struct dc_buf pem = DC_BUF(1000);
         struct dc_err err = {0};
@@ -92,15 +84,4 @@ static void certificates_are_extracted_from_pasted_text(void **state)
         assert_int_equal(rc, rows[i].left ? 0 : -1);
         assert_true(rows[i].left || strstr(err.msg, "certificate 2 has no line"));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(line_ends_and_byte_order_marks_are_trimmed),
-        cmocka_unit_test(control_characters_are_reported_by_position),
-        cmocka_unit_test(certificates_are_extracted_from_pasted_text),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

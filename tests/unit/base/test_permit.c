@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/volume/permit.c: what may be done to a PV, for every holder and history. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/volume/permit.h"
+#include "lib/test.h"
 
 enum { WRITE = 1, BIND = 2, RELEASE = 4, DELETE = 8, ALL = 15 };
 
@@ -19,7 +14,7 @@ static int get_rights(struct dc_permit p)
            p.may_delete * DELETE;
 }
 
-static void only_listed_histories_permit_anything(void **state)
+TEST(only_listed_histories_permit_anything)
 {
     static const int rights[DC_HOLDER_OTHER + 1][DC_HISTORY_GIVEN_TO_OTHER + 1] = {
         [DC_HOLDER_DECANT][DC_HISTORY_UNUSED] = ALL,
@@ -30,7 +25,6 @@ static void only_listed_histories_permit_anything(void **state)
     };
     struct dc_volume_facts f = {.uid = "pv", .storage = DC_STORAGE_PRIVATE};
 
-    (void)state;
     assert_int_equal(DC_HOLDER_UNKNOWN + DC_HISTORY_UNKNOWN + DC_STORAGE_UNKNOWN, 0);
     for (f.holder = 0; f.holder < DC_LEN(rights); f.holder++) {
         for (f.history = 0; f.history < DC_LEN(rights[0]); f.history++) {
@@ -51,9 +45,8 @@ static void only_listed_histories_permit_anything(void **state)
         assert_int_equal(p.keep_reason, DC_KEPT_##reason);                           \
     } while (0)
 
-static void unused_volume_is_kept_if_deleting_could_harm_others(void **state)
+TEST(unused_volume_is_kept_if_deleting_could_harm_others)
 {
-    (void)state;
     EXPECT(RELEASE, MAYBE_SHARED, .storage = DC_STORAGE_UNKNOWN);
     EXPECT(RELEASE | DELETE, MAYBE_SHARED, .deletes_by_default = true);
     EXPECT(0, SHARED, .storage = DC_STORAGE_SHARED, .deletes_by_default = true);
@@ -61,14 +54,4 @@ static void unused_volume_is_kept_if_deleting_could_harm_others(void **state)
     EXPECT(RELEASE, STATIC, .storage = DC_STORAGE_PRIVATE, .is_static = true);
     EXPECT(0, WRITER_LOST, .is_static = true, .writer_is_lost = true);
     EXPECT(RELEASE, MAYBE_SHARED, .writer_is_lost = true);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_listed_histories_permit_anything),
-        cmocka_unit_test(unused_volume_is_kept_if_deleting_could_harm_others),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,11 @@
  * test_retention.c - which backups of a series are kept, and that pruning after each backup
  * keeps the same as pruning once.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/retention.h"
+#include "lib/test.h"
 
 #define HOUR_S ((int64_t)3600)
 #define DAY_S  (24 * HOUR_S)
@@ -22,7 +17,7 @@
  * and partial. H is i and held, P is i and pinned, D is F and doubtful, q is F and partial, and
  * U is F with an unknown time. G is F and degraded. A space is a day without a backup.
  */
-static void rules_keep_the_expected_backups(void **state)
+TEST(rules_keep_the_expected_backups)
 {
     static const struct {
         const char *name;
@@ -72,7 +67,6 @@ static void rules_keep_the_expected_backups(void **state)
         {"the first of the year", {.periods = {[DC_YEARLY] = 5}}, "FFFFF", "x...x"},
     };
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         struct dc_retained series[16];
         char kept[16] = "";
@@ -101,7 +95,7 @@ static void rules_keep_the_expected_backups(void **state)
     }
 }
 
-static void a_month_begins_in_its_zone(void **state)
+TEST(a_month_begins_in_its_zone)
 {
     struct dc_retained series[] = {{.time_s = dc_retention_parse_name_time("20260331-213000")},
                                    {.time_s = dc_retention_parse_name_time("20260331-223000")},
@@ -110,7 +104,6 @@ static void a_month_begins_in_its_zone(void **state)
     struct dc_err err = {0};
     struct dc_zone berlin;
 
-    (void)state;
     dc_retention_apply(&rules, series, 3);
     assert_int_equal(series[1].kept, 0);
     assert_int_equal(series[2].kept, DC_KEPT_MONTHLY | DC_KEPT_LAST);
@@ -124,7 +117,7 @@ static void a_month_begins_in_its_zone(void **state)
 }
 
 /* Backups are a second apart. F is a full one, and a space ends a day. */
-static void a_busy_day_ends_its_chain(void **state)
+TEST(a_busy_day_ends_its_chain)
 {
     static const struct {
         const char *name;
@@ -143,7 +136,6 @@ static void a_busy_day_ends_its_chain(void **state)
     };
     const struct dc_retention rules = {.periods = {[DC_DAILY] = 1}};
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         /* The entry before the series must not be read. */
         struct dc_retained room[16] = {{0}}, *series = room + 1;
@@ -158,14 +150,13 @@ static void a_busy_day_ends_its_chain(void **state)
     }
 }
 
-static void only_a_period_with_a_rule_ends_a_chain(void **state)
+TEST(only_a_period_with_a_rule_ends_a_chain)
 {
     static const struct dc_zone utc;
     const struct dc_retention none = {.zone = &utc}, monthly = {.periods = {[DC_MONTHLY] = 1}};
     const struct dc_retained december = {.time_s =
                                              dc_retention_parse_name_time("20251231-000000")};
 
-    (void)state;
     assert_false(dc_retention_has_rule(&none));
     assert_false(dc_retention_needs_full_backup(&none, &december, 1, december.time_s + DAY_S));
     assert_true(
@@ -175,12 +166,11 @@ static void only_a_period_with_a_rule_ends_a_chain(void **state)
     assert_true(dc_retention_needs_full_backup(&monthly, NULL, 0, december.time_s));
 }
 
-static void each_reason_is_reported(void **state)
+TEST(each_reason_is_reported)
 {
     struct dc_retained all[] = {{.held = true}, {.pinned = true}, {0}, {.base = 1}};
     const struct dc_retention rules = {.last = 1};
 
-    (void)state;
     /* A base that is not part of the series is left alone. */
     dc_retention_apply(&rules, &all[3], 1);
     assert_int_equal(all[2].kept, 0);
@@ -201,14 +191,13 @@ static size_t delete_outdated(struct dc_retained *series, size_t n)
     return left;
 }
 
-static void pruning_on_the_way_loses_nothing_and_keeps_no_old_chain(void **state)
+TEST(pruning_on_the_way_loses_nothing_and_keeps_no_old_chain)
 {
     enum { HOURS = 100 * 24 };
     static struct dc_retained all[HOURS], pruned[HOURS];
     const struct dc_retention rules = {.last = 3, .periods = {7, 4, 3, 2}};
     size_t n = 0;
 
-    (void)state;
     for (size_t i = 0; i < HOURS; i++) {
         all[i].time_s = dc_retention_parse_name_time("20261115-000000") + (int64_t)i * HOUR_S;
         all[i].base = !dc_retention_needs_full_backup(&rules, pruned, n, all[i].time_s);
@@ -226,9 +215,8 @@ static void pruning_on_the_way_loses_nothing_and_keeps_no_old_chain(void **state
     assert_int_equal(n, 24 + 6 + 6);
 }
 
-static void time_is_parsed_from_a_backup_name(void **state)
+TEST(time_is_parsed_from_a_backup_name)
 {
-    (void)state;
     assert_int_equal(dc_retention_parse_name_time("db-19700102-000001"), DAY_S + 1);
     assert_int_equal(dc_retention_parse_name_time("db-20260230-020000"), 0);
     assert_int_equal(dc_retention_parse_name_time("db-20260131-020000-a"), 0);
@@ -237,18 +225,4 @@ static void time_is_parsed_from_a_backup_name(void **state)
     assert_int_equal(dc_retention_parse_name_time("a-name-without-a-time"), 0);
     assert_int_equal(dc_retention_parse_name_time("db-19691231-000000"), 0);
     assert_int_equal(dc_retention_parse_name_time("db-19700101-000001"), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rules_keep_the_expected_backups),
-        cmocka_unit_test(only_a_period_with_a_rule_ends_a_chain),
-        cmocka_unit_test(each_reason_is_reported),
-        cmocka_unit_test(a_busy_day_ends_its_chain),
-        cmocka_unit_test(a_month_begins_in_its_zone),
-        cmocka_unit_test(pruning_on_the_way_loses_nothing_and_keeps_no_old_chain),
-        cmocka_unit_test(time_is_parsed_from_a_backup_name)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_safe_name.c - names that may become parts of paths. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
+#include "lib/test.h"
 
-static void csi_driver_names_are_validated(void **state)
+TEST(csi_driver_names_are_validated)
 {
     static const struct {
         const char *name;
@@ -29,7 +24,6 @@ static void csi_driver_names_are_validated(void **state)
     };
     char name[80];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
         assert_int_equal(dc_csi_name_ok(cases[i].name), cases[i].ok);
     memset(name, 'x', sizeof name);
@@ -38,11 +32,4 @@ static void csi_driver_names_are_validated(void **state)
     name[63] = 'x';
     name[64] = '\0';
     assert_false(dc_csi_name_ok(name));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(csi_driver_names_are_validated)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

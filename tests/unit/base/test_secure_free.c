@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/system/secure_free.c wipes freed memory, and realloc() still preserves the content. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 
 #define MARK 0xa5
 
@@ -41,9 +36,8 @@ static void *marked(size_t size)
 
 static const size_t sizes[] = {24, 200, 1000, 1032, 1033, 5000, 100000};
 
-static void freed_memory_is_wiped(void **state)
+TEST(freed_memory_is_wiped)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         free(marked(sizes[i]));
         if (is_left(sizes[i]))
@@ -52,9 +46,8 @@ static void freed_memory_is_wiped(void **state)
     free(NULL);
 }
 
-static void realloc_wipes_the_old_memory(void **state)
+TEST(realloc_wipes_the_old_memory)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         unsigned char *p = realloc(marked(sizes[i]), sizes[i] * 4);
 
@@ -71,11 +64,10 @@ static void realloc_wipes_the_old_memory(void **state)
     }
 }
 
-static void realloc_handles_null_zero_and_large_sizes(void **state)
+TEST(realloc_handles_null_zero_and_large_sizes)
 {
     void *p = realloc(NULL, 100);
 
-    (void)state;
     assert_non_null(p);
     /* Size 0 frees the block, as in the C library. */
     assert_null(realloc(memset(p, MARK, 100), 0));
@@ -84,14 +76,4 @@ static void realloc_handles_null_zero_and_large_sizes(void **state)
     assert_non_null(p);
     assert_int_equal(((char *)p)[(2u << 20) - 1], 0);
     free(p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(freed_memory_is_wiped),
-        cmocka_unit_test(realloc_wipes_the_old_memory),
-        cmocka_unit_test(realloc_handles_null_zero_and_large_sizes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_signed_token.c - signed tokens carry their payload, and cannot be forged. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "base/crypto/signed_token.h"
 #include "base/num.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 
 #define NAME "decant-controller"
 
@@ -86,12 +81,11 @@ static void refused(const char *dir, const char *name, const char *pass, const c
 static const struct cert good = {
     .cn = NAME, .from_s = -60, .until_s = 3600, .usage = "clientAuth"};
 
-static void verified_token_returns_its_payload(void **state)
+TEST(verified_token_returns_its_payload)
 {
     static const char *const texts[] = {"{}", "x", "{\"upload\":\"ns/\xc3\xa4\"}"};
     struct dirs d;
 
-    (void)state;
     begin(&d, &good);
     for (size_t i = 0; i < DC_LEN(texts); i++) {
         char *pass = make(d.maker, texts[i]), *said = NULL;
@@ -105,11 +99,10 @@ static void verified_token_returns_its_payload(void **state)
     end(&d);
 }
 
-static void any_changed_byte_is_refused(void **state)
+TEST(any_changed_byte_is_refused)
 {
     struct dirs d;
 
-    (void)state;
     begin(&d, &good);
     char *pass = make(d.maker, "{\"fill\":\"1\"}");
     const size_t n = strlen(pass);
@@ -134,12 +127,11 @@ static void any_changed_byte_is_refused(void **state)
 }
 
 /* The text of one with the signature of another. */
-static void parts_of_different_tokens_cannot_be_mixed(void **state)
+TEST(parts_of_different_tokens_cannot_be_mixed)
 {
     char mixed[DC_SIGNED_TOKEN_MAX];
     struct dirs d;
 
-    (void)state;
     begin(&d, &good);
     char *a = make(d.maker, "{\"fill\":\"1\"}"), *b = make(d.maker, "{\"fill\":\"2\"}");
     (void)snprintf(mixed, sizeof mixed, "%.*s%s", (int)(strrchr(a, '.') - a), a,
@@ -150,7 +142,7 @@ static void parts_of_different_tokens_cannot_be_mixed(void **state)
     end(&d);
 }
 
-static void unsuitable_certificate_is_refused(void **state)
+TEST(unsuitable_certificate_is_refused)
 {
     static const struct {
         struct cert cert;
@@ -163,7 +155,6 @@ static void unsuitable_certificate_is_refused(void **state)
         {{.cn = NAME, .from_s = -60, .until_s = 3600, .usage = "serverAuth"}, "purpose"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dirs d;
 
@@ -175,11 +166,10 @@ static void unsuitable_certificate_is_refused(void **state)
     }
 }
 
-static void token_from_another_ca_is_refused(void **state)
+TEST(token_from_another_ca_is_refused)
 {
     struct dirs a, b;
 
-    (void)state;
     begin(&a, &good);
     begin(&b, &good);
     char *pass = make(a.maker, "{}");
@@ -189,7 +179,7 @@ static void token_from_another_ca_is_refused(void **state)
     end(&b);
 }
 
-static void malformed_tokens_are_refused(void **state)
+TEST(malformed_tokens_are_refused)
 {
     static const char *const rows[] = {"",
                                        "decant1.",
@@ -203,37 +193,21 @@ static void malformed_tokens_are_refused(void **state)
                                        "decant1.e30.AAAA.AAAA.AAAA"};
     struct dirs d;
 
-    (void)state;
     begin(&d, &good);
     for (size_t i = 0; i < DC_LEN(rows); i++)
         refused(d.checker, NAME, rows[i], "token");
     end(&d);
 }
 
-static void signing_needs_a_valid_key(void **state)
+TEST(signing_needs_a_valid_key)
 {
     struct dc_err err = {0};
     char *pass = NULL;
 
-    (void)state;
     assert_int_equal(dc_signed_token_create("no", "key", "{}", &pass, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
     assert_int_equal(dc_signed_token_create_from_dir("/nonexistent", "{}", &pass, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
     assert_null(pass);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(verified_token_returns_its_payload),
-        cmocka_unit_test(any_changed_byte_is_refused),
-        cmocka_unit_test(parts_of_different_tokens_cannot_be_mixed),
-        cmocka_unit_test(unsuitable_certificate_is_refused),
-        cmocka_unit_test(token_from_another_ca_is_refused),
-        cmocka_unit_test(malformed_tokens_are_refused),
-        cmocka_unit_test(signing_needs_a_valid_key),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

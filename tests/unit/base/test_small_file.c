@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_small_file.c - reads files, links and /proc up to a limit. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/system/small_file.h"
 #include "base/text/buf.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 /* Returns the path, which the caller frees. */
 static char *write_file(const char *dir, const char *data, size_t len)
@@ -26,7 +21,7 @@ static char *write_file(const char *dir, const char *data, size_t len)
     return path;
 }
 
-static void a_file_is_read_up_to_the_limit(void **state)
+TEST(a_file_is_read_up_to_the_limit)
 {
     static char data[40000];
     char dir[FIXTURE_DIR];
@@ -35,7 +30,6 @@ static void a_file_is_read_up_to_the_limit(void **state)
     char *refused = NULL;
     size_t len = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof data; i++)
         data[i] = (char)(i % 127);
     fixture_dir(dir);
@@ -50,13 +44,12 @@ static void a_file_is_read_up_to_the_limit(void **state)
     fixture_remove(dir);
 }
 
-static void links_and_files_without_a_size_are_read(void **state)
+TEST(links_and_files_without_a_size_are_read)
 {
     char dir[FIXTURE_DIR];
     struct dc_err err = {0};
     dc_autofree char *key = NULL, *status = NULL;
 
-    (void)state;
     fixture_dir(dir);
     dc_autofree char *path = write_file(dir, "key", 3), *link = dc_asprintf("%s/link", dir);
     assert_int_equal(symlink(path, link), 0);
@@ -78,13 +71,12 @@ static void assert_refused(const char *dir, const char *name, enum dc_err_kind k
     assert_null(text);
 }
 
-static void missing_files_directories_and_empty_text_are_refused(void **state)
+TEST(missing_files_directories_and_empty_text_are_refused)
 {
     char dir[FIXTURE_DIR];
     struct dc_err err = {0};
     dc_autofree char *text = NULL;
 
-    (void)state;
     fixture_dir(dir);
     dc_autofree char *path = write_file(dir, "", 0);
     assert_int_equal(dc_small_file_read(path, 0, &text, NULL, &err), 0);
@@ -94,14 +86,4 @@ static void missing_files_directories_and_empty_text_are_refused(void **state)
     assert_refused(dir, "missing", DC_NOT_FOUND);
     assert_refused(dir, "file/below", DC_NOT_FOUND);
     fixture_remove(dir);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_file_is_read_up_to_the_limit),
-        cmocka_unit_test(links_and_files_without_a_size_are_read),
-        cmocka_unit_test(missing_files_directories_and_empty_text_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

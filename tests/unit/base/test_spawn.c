@@ -2,17 +2,12 @@
 /* unit/base/test_spawn.c - a child's descriptors, environment and signals. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/system/spawn.h"
+#include "lib/test.h"
 
 /* Runs a shell script, and returns its wait status. */
 static int run_script(struct dc_spawn spec, char *script)
@@ -26,12 +21,11 @@ static int run_script(struct dc_spawn spec, char *script)
     return status;
 }
 
-static void the_child_gets_its_descriptors_and_environment(void **state)
+TEST(the_child_gets_its_descriptors_and_environment)
 {
     int in[2], out[2];
     char text[32] = "";
 
-    (void)state;
     assert_int_equal(pipe2(out, O_CLOEXEC), 0);
     assert_int_equal(pipe2(in, O_CLOEXEC), 0);
     assert_int_equal(write(in[1], "a\n", 2), 2);
@@ -50,12 +44,11 @@ static void the_child_gets_its_descriptors_and_environment(void **state)
     }
 }
 
-static void signals_are_unblocked_and_reset(void **state)
+TEST(signals_are_unblocked_and_reset)
 {
     const struct dc_spawn usual = {0}, reset = {.resets_all_signals = true};
     sigset_t blocked;
 
-    (void)state;
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGUSR1);
     assert_int_equal(sigprocmask(SIG_BLOCK, &blocked, NULL), 0);
@@ -67,21 +60,10 @@ static void signals_are_unblocked_and_reset(void **state)
     assert_int_equal(WTERMSIG(run_script(reset, "kill -HUP $$")), SIGHUP);
 }
 
-static void a_missing_program_is_reported(void **state)
+TEST(a_missing_program_is_reported)
 {
     const struct dc_spawn spec = {.args = (char *const[]){"decant-no-such-program", NULL}};
     pid_t pid;
 
-    (void)state;
     assert_int_equal(dc_spawn(&spec, &pid), ENOENT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_child_gets_its_descriptors_and_environment),
-        cmocka_unit_test(signals_are_unblocked_and_reset),
-        cmocka_unit_test(a_missing_program_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,13 +4,9 @@
  * a chain.
  */
 #include "decant/stage.h"
+#include "lib/test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-#include <cmocka.h>
 
 /* A stage that plays back a list of answers. */
 struct script {
@@ -54,7 +50,7 @@ static const struct dc_stage_ops script_ops = {
 static const struct dc_stage_ops seekable_ops = {
     .name = "seekable", .pull = script_pull, .seek = script_seek, .close = script_close};
 
-static void stage_counts_its_spans_and_ends_once(void **state)
+TEST(stage_counts_its_spans_and_ends_once)
 {
     static const enum dc_pull answers[] = {DC_PULL_SPAN, DC_PULL_WAIT, DC_PULL_SPAN,
                                            DC_PULL_SPAN, DC_PULL_END};
@@ -62,7 +58,6 @@ static void stage_counts_its_spans_and_ends_once(void **state)
     char buf[8];
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < 5; i++) {
         struct dc_span span = {.buf = buf, .cap = sizeof buf};
         assert_int_equal(dc_stage_pull(&s.st, &span, &err), answers[i]);
@@ -74,7 +69,7 @@ static void stage_counts_its_spans_and_ends_once(void **state)
     assert_int_equal(s.st.zeros, 4);
 }
 
-static void a_failure_names_its_stage(void **state)
+TEST(a_failure_names_its_stage)
 {
     static const enum dc_pull answers[] = {DC_PULL_FAIL};
     struct script s = {.st.ops = &script_ops, .answers = answers};
@@ -82,18 +77,16 @@ static void a_failure_names_its_stage(void **state)
     struct dc_span span = {.buf = buf, .cap = sizeof buf};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_stage_pull(&s.st, &span, &err), DC_PULL_FAIL);
     assert_string_equal(err.msg, "bad cluster");
 }
 
 /* The lender gets its own buffer back, whatever the stage did with it. */
-static void the_last_answer_has_the_lent_buffer(void **state)
+TEST(the_last_answer_has_the_lent_buffer)
 {
     static const enum dc_pull answers[] = {DC_PULL_END, DC_PULL_FAIL};
     char buf[8];
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct script s = {
             .st = {.ops = &script_ops, .keeps = 1}, .answers = &answers[i], .keeps = true};
@@ -106,12 +99,11 @@ static void the_last_answer_has_the_lent_buffer(void **state)
     }
 }
 
-static void seek_and_close_reach_the_whole_chain(void **state)
+TEST(seek_and_close_reach_the_whole_chain)
 {
     struct script source = {.st.ops = &seekable_ops}, filter = {.st.ops = &script_ops};
     struct dc_err err = {0};
 
-    (void)state;
     filter.st.up = &source.st;
     assert_true(dc_stage_can_seek(&source.st));
     assert_false(dc_stage_can_seek(&filter.st));
@@ -124,15 +116,4 @@ static void seek_and_close_reach_the_whole_chain(void **state)
     dc_stage_close(&filter.st);
     assert_int_equal(source.closed + filter.closed, 2);
     dc_stage_close(NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stage_counts_its_spans_and_ends_once),
-        cmocka_unit_test(a_failure_names_its_stage),
-        cmocka_unit_test(the_last_answer_has_the_lent_buffer),
-        cmocka_unit_test(seek_and_close_reach_the_whole_chain),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

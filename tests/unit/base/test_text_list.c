@@ -1,17 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_text_list.c - finds an item in a comma-separated list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/text/text_list.h"
+#include "lib/test.h"
 
-static void only_whole_items_are_found(void **state)
+TEST(only_whole_items_are_found)
 {
-    (void)state;
     assert_true(dc_comma_list_contains("cpu", "cpu"));
     assert_true(dc_comma_list_contains("cpuset,cpu", "cpu"));
     assert_true(dc_comma_list_contains(",a,,cpu,", "cpu"));
@@ -19,12 +12,4 @@ static void only_whole_items_are_found(void **state)
     assert_false(dc_comma_list_contains("a,b", "a,b"));
     assert_false(dc_comma_list_contains(",a,,b,", ""));
     assert_false(dc_comma_list_contains("", ""));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_whole_items_are_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_thread.c - each item arrives once and in order, and every wait can be ended. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/system/thread.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 
 enum { ITEMS = 1000 };
 
@@ -77,9 +72,8 @@ static void stop_pool(struct pool *p)
     dc_channel_done(&p->done);
 }
 
-static void any_number_of_threads_visits_each_item_once(void **state)
+TEST(any_number_of_threads_visits_each_item_once)
 {
-    (void)state;
     for (unsigned n = 1; n <= DC_THREADS_MAX; n++) {
         struct item items[ITEMS] = {0};
         unsigned back = 0;
@@ -101,33 +95,30 @@ static void any_number_of_threads_visits_each_item_once(void **state)
     }
 }
 
-static void no_thread_is_an_error_and_nothing_ends(void **state)
+TEST(no_thread_is_an_error_and_nothing_ends)
 {
     struct pool p;
 
-    (void)state;
     assert_int_equal(start_pool(&p, 0), EAGAIN);
     stop_pool(&p);
     assert_int_equal(p.ends, 0);
 }
 
-static void cancelling_wakes_all_that_wait(void **state)
+TEST(cancelling_wakes_all_that_wait)
 {
     struct pool p;
 
-    (void)state;
     assert_int_equal(start_pool(&p, DC_THREADS_MAX), 0);
     dc_channel_cancel(&p.todo);
     stop_pool(&p);
     assert_int_equal(p.ends, 1);
 }
 
-static void a_channel_keeps_the_order_and_says_when_it_was_empty(void **state)
+TEST(a_channel_keeps_the_order_and_says_when_it_was_empty)
 {
     struct dc_link a, b, c;
     struct dc_channel q;
 
-    (void)state;
     dc_channel_init(&q);
     assert_null(dc_channel_poll(&q));
     assert_true(dc_channel_put(&q, &a));
@@ -146,12 +137,11 @@ static void a_channel_keeps_the_order_and_says_when_it_was_empty(void **state)
     dc_channel_done(&q);
 }
 
-static void a_wait_ends_at_its_time_and_not_before(void **state)
+TEST(a_wait_ends_at_its_time_and_not_before)
 {
     const uint64_t until = dc_clock_ns() + 2 * DC_NS_PER_MS;
     struct dc_monitor m;
 
-    (void)state;
     dc_monitor_init(&m);
     dc_monitor_lock(&m);
     while (dc_monitor_wait_until(&m, until))
@@ -159,17 +149,4 @@ static void a_wait_ends_at_its_time_and_not_before(void **state)
     assert_true(dc_clock_ns() >= until);
     dc_monitor_unlock(&m);
     dc_monitor_done(&m);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_number_of_threads_visits_each_item_once),
-        cmocka_unit_test(no_thread_is_an_error_and_nothing_ends),
-        cmocka_unit_test(cancelling_wakes_all_that_wait),
-        cmocka_unit_test(a_channel_keeps_the_order_and_says_when_it_was_empty),
-        cmocka_unit_test(a_wait_ends_at_its_time_and_not_before),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

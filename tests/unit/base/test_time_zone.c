@@ -3,19 +3,14 @@
  * test_time_zone.c - UTC offsets match the C library's in every zone, and invalid zones are
  * refused.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/time_zone.h"
+#include "lib/test.h"
 
 #define YEAR_2024 1704067200
 #define YEAR_2045 2366841600
@@ -48,13 +43,12 @@ static void compare_with_libc(const char *tz, const struct dc_zone *zone)
     }
 }
 
-static void all_zones_agree_with_libc(void **state)
+TEST(all_zones_agree_with_libc)
 {
     FILE *list = fopen("/usr/share/zoneinfo/zone1970.tab", "re");
     char line[512], name[128];
     unsigned n = 0;
 
-    (void)state;
     assert_non_null(list);
     while (fgets(line, sizeof line, list)) {
         struct dc_err err = {0};
@@ -82,7 +76,7 @@ static size_t make_file(const char *rule, uint8_t ret[256])
            (size_t)snprintf((char *)ret + 2 * sizeof block, 128, "\n%s\n", rule);
 }
 
-static void every_rule_form_agrees_with_libc(void **state)
+TEST(every_rule_form_agrees_with_libc)
 {
     static const char *const rules[] = {"CET-1CEST,M3.5.0,M10.5.0/3",
                                         "<-02>2<-01>,M3.5.0/-1,M10.5.0/0",
@@ -98,7 +92,6 @@ static void every_rule_form_agrees_with_libc(void **state)
     struct dc_zone zone;
     uint8_t file[256];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rules); i++) {
         const size_t len = make_file(rules[i], file);
 
@@ -111,7 +104,7 @@ static void every_rule_form_agrees_with_libc(void **state)
         assert_false(dc_zone_parse(file, make_file(bad[i], file), &zone));
 }
 
-static void invalid_zones_are_refused(void **state)
+TEST(invalid_zones_are_refused)
 {
     static const char *const names[] = {
         "Europe/Atlantis", "Europe",        "Local", "localtime",
@@ -119,7 +112,6 @@ static void invalid_zones_are_refused(void **state)
     struct dc_err err = {0};
     struct dc_zone zone;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(names); i++) {
         assert_int_equal(dc_zone_load(names[i], &zone, &err), -1);
         assert_non_null(strstr(err.msg, "unknown time zone"));
@@ -131,13 +123,4 @@ static void invalid_zones_are_refused(void **state)
     assert_int_equal(dc_zone_load("Europe/Berlin", &zone, &err), -1);
     assert_non_null(strstr(err.msg, "tzdata"));
     assert_int_equal(unsetenv("TZDIR"), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_zones_agree_with_libc),
-                                       cmocka_unit_test(every_rule_form_agrees_with_libc),
-                                       cmocka_unit_test(invalid_zones_are_refused)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

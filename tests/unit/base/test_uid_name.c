@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_uid_name.c - names that consist of a prefix and a UID. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/uid_name.h"
+#include "lib/test.h"
 
 #define UID "0f8fad5b-d9cb-469f-a165-70867728950e"
 
-static void the_rest_after_the_uid_is_returned(void **state)
+TEST(the_rest_after_the_uid_is_returned)
 {
-    (void)state;
     assert_string_equal(dc_skip_prefix_and_uid("restore-" UID, "restore-"), "");
     assert_string_equal(dc_skip_prefix_and_uid("restore-" UID "-0", "restore-"), "-0");
     assert_true(dc_is_prefix_and_uid("restore-" UID, "restore-"));
@@ -22,7 +15,7 @@ static void the_rest_after_the_uid_is_returned(void **state)
     assert_false(dc_is_prefix_and_uid("restore-" UID "x", "restore-"));
 }
 
-static void other_names_are_refused(void **state)
+TEST(other_names_are_refused)
 {
     static const char *const rows[] = {"",
                                        "rest",
@@ -33,18 +26,8 @@ static void other_names_are_refused(void **state)
                                        "restore-0f8fad5b-d9cb-469f-a165-70867728950",
                                        "restore-0f8fad5b-d9cb-469f-a165-70867728950E"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_null(dc_skip_prefix_and_uid(rows[i], "restore-"));
         assert_false(dc_is_prefix_and_uid(rows[i], "restore-"));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_rest_after_the_uid_is_returned),
-        cmocka_unit_test(other_names_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

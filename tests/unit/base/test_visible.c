@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/base/test_visible.c - escaping of invisible characters in untrusted text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
 #include "decant/err.h"
+#include "lib/test.h"
 
 static const struct {
     const char *text, *shown;
@@ -35,21 +30,19 @@ static const struct {
     {"\xe2\x80", "\\xe2\\x80"},
 };
 
-static void unprintable_characters_are_escaped(void **state)
+TEST(unprintable_characters_are_escaped)
 {
     char shown[64];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         assert_string_equal(dc_escape_unprintable(rows[i].text, shown, sizeof shown),
                             rows[i].shown);
 }
 
-static void truncation_splits_no_character_or_escape(void **state)
+TEST(truncation_splits_no_character_or_escape)
 {
     char shown[8];
 
-    (void)state;
     assert_string_equal(dc_escape_unprintable("abcdefgh", shown, sizeof shown), "abcdefg");
     assert_string_equal(dc_escape_unprintable("abcdef\xc3\xa4", shown, sizeof shown), "abcdef");
     assert_string_equal(dc_escape_unprintable("ab\xe2\x80\xae", shown, sizeof shown), "ab");
@@ -57,37 +50,23 @@ static void truncation_splits_no_character_or_escape(void **state)
                         "a\\u202e");
 }
 
-static void error_messages_are_escaped(void **state)
+TEST(error_messages_are_escaped)
 {
     struct dc_err err = {0};
 
-    (void)state;
     (void)dc_fail(&err, DC_NOT_FOUND, 0, "no file %s", "gpj.\xe2\x80\xaegmi");
     (void)dc_wrap(&err, "in %s", "a\x1b[2J");
     assert_string_equal(err.msg, "in a\\x1b[2J: no file gpj.\\u202egmi");
 }
 
-static void only_truncated_text_gets_an_ellipsis(void **state)
+TEST(only_truncated_text_gets_an_ellipsis)
 {
     char shown[8];
 
-    (void)state;
     assert_string_equal(dc_escape_with_ellipsis("1234567", shown, sizeof shown), "1234567");
     assert_string_equal(dc_escape_with_ellipsis("12345678", shown, sizeof shown), "1234...");
     assert_string_equal(dc_escape_with_ellipsis("123\303\244678", shown, sizeof shown),
                         "123...");
     assert_string_equal(dc_escape_with_ellipsis("1\n23\033", shown, sizeof shown), "1\\n2...");
     assert_string_equal(dc_escape_with_ellipsis("1234", shown, 4), "...");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unprintable_characters_are_escaped),
-        cmocka_unit_test(truncation_splits_no_character_or_escape),
-        cmocka_unit_test(error_messages_are_escaped),
-        cmocka_unit_test(only_truncated_text_gets_an_ellipsis),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

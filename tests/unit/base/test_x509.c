@@ -2,19 +2,14 @@
 /* base/crypto/pem.c: names, dates and signers of certificates made here. */
 #include "base/crypto/pem.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/time/clock.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 
 static char dir[] = "/tmp/dc-cert-XXXXXX";
 
@@ -34,7 +29,7 @@ static void about(int64_t ms, int64_t want_ms)
     assert_true(ms > want_ms - 10000 && ms < want_ms + 10000);
 }
 
-static void certificate_is_parsed_and_its_issuer_checked(void **state)
+TEST(certificate_is_parsed_and_its_issuer_checked)
 {
     struct authority *ours = authority_new("ours"), *other = authority_new("other");
     const struct cert cert = {.cn = "decant-node", .from_s = -60, .until_s = 3600};
@@ -43,7 +38,6 @@ static void certificate_is_parsed_and_its_issuer_checked(void **state)
     struct dc_err err = {0};
     struct dc_x509 got;
 
-    (void)state;
     cert_write(dir, &cert, ours, both);
     char *pem = file_text("tls.crt"), *ca = file_text("ca.crt");
     assert_int_equal(dc_x509_parse(pem, &got, &err), 0);
@@ -61,12 +55,11 @@ static void certificate_is_parsed_and_its_issuer_checked(void **state)
     authority_free(other);
 }
 
-static void invalid_certificate_is_refused(void **state)
+TEST(invalid_certificate_is_refused)
 {
     struct dc_x509 got = {.name = "kept"};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(
         dc_x509_parse("-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----\n", &got,
                       &err),
@@ -97,9 +90,5 @@ static int end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(certificate_is_parsed_and_its_issuer_checked),
-        cmocka_unit_test(invalid_certificate_is_refused)};
-
-    return cmocka_run_group_tests(tests, begin, end);
+    return t_run_tests(begin, end);
 }

@@ -3,20 +3,15 @@
  * unit/bucket/test_bucket_error_response.c - how the error responses of object stores are
  * explained.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "bucket/error_response.h"
+#include "lib/test.h"
 
 #define XML(inside) "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" inside "</Error>"
 
-static void error_responses_are_explained(void **state)
+TEST(error_responses_are_explained)
 {
     static const struct {
         const char *body;
@@ -51,7 +46,6 @@ static void error_responses_are_explained(void **state)
         {"<Code>", true, DC_BAD_INPUT, "by status"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         struct dc_bucket_error r;
@@ -66,21 +60,12 @@ static void error_responses_are_explained(void **state)
     }
 }
 
-static void long_texts_are_cut(void **state)
+TEST(long_texts_are_cut)
 {
     char body[1000] = "<Error><Code>C</Code><Message>";
     struct dc_bucket_error r;
 
-    (void)state;
     memset(body + strlen(body), 'x', 900);
     dc_bucket_error_parse(body, &r);
     assert_int_equal(strlen(r.message), sizeof r.message - 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(error_responses_are_explained),
-                                       cmocka_unit_test(long_texts_are_cut)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

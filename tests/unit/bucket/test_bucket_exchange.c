@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/bucket/test_bucket_exchange.c - what token services answer. tests/sim/test_logins.c has the requests. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "bucket/token_exchange.h"
+#include "lib/test.h"
 
 #define TOKEN "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJyZWFkZXIifQ.c2lnbmF0dXJl"
 #define NOW   1767225600 /* 2026-01-01T00:00:00Z */
@@ -26,7 +22,7 @@ static int parse(enum dc_exchange_step step, int status, const char *body,
                              ret, err);
 }
 
-static void credentials_are_parsed_from_responses(void **state)
+TEST(credentials_are_parsed_from_responses)
 {
     static const struct {
         enum dc_exchange_step step;
@@ -47,7 +43,6 @@ static void credentials_are_parsed_from_responses(void **state)
          "Authorization: Bearer t", 1800},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_session_credentials login = {0};
         struct dc_err err = {0};
@@ -63,7 +58,7 @@ static void credentials_are_parsed_from_responses(void **state)
     }
 }
 
-static void unusable_responses_are_explained(void **state)
+TEST(unusable_responses_are_explained)
 {
     static const struct {
         enum dc_exchange_step step;
@@ -94,7 +89,6 @@ static void unusable_responses_are_explained(void **state)
          "PERMISSION_DENIED: no"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_session_credentials login = {0};
         struct dc_err err = {0};
@@ -106,9 +100,8 @@ static void unusable_responses_are_explained(void **state)
     }
 }
 
-static void renews_after_half_of_the_time(void **state)
+TEST(renews_after_half_of_the_time)
 {
-    (void)state;
     assert_int_equal(dc_credentials_renewal_ms(
                          &(struct dc_session_credentials){.expires_s = NOW + 900}, NOW),
                      450000);
@@ -119,15 +112,4 @@ static void renews_after_half_of_the_time(void **state)
     assert_int_equal(
         dc_credentials_renewal_ms(&(struct dc_session_credentials){.expires_s = NOW - 5}, NOW),
         10000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(credentials_are_parsed_from_responses),
-        cmocka_unit_test(unusable_responses_are_explained),
-        cmocka_unit_test(renews_after_half_of_the_time),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

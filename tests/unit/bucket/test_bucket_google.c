@@ -3,20 +3,16 @@
  * unit/bucket/test_bucket_google.c - service account keys, and the tokens that they are
  * exchanged for.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/pem.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
 #include "bucket/session.h"
+#include "lib/test.h"
 
 /* Returns a key file with a new private key, or with `pem` in its place. */
 static char *key_file(const char *type, const char *pem, const char *url)
@@ -37,13 +33,12 @@ static char *key_file(const char *type, const char *pem, const char *url)
     return all;
 }
 
-static void token_request_contains_a_signed_jwt(void **state)
+TEST(token_request_contains_a_signed_jwt)
 {
     struct dc_google_token_request ask = {0};
     struct dc_err err = {0};
     char *file = key_file("service_account", NULL, "https://t.example/token");
 
-    (void)state;
     assert_int_equal(dc_google_token_request_build(file, 1000, &ask, &err), 0);
     assert_string_equal(ask.url, "https://t.example/token");
     const char *jwt = strstr(ask.form, "&assertion=");
@@ -59,7 +54,7 @@ static void token_request_contains_a_signed_jwt(void **state)
     free(file);
 }
 
-static void invalid_key_is_refused_without_quoting_it(void **state)
+TEST(invalid_key_is_refused_without_quoting_it)
 {
     static const struct {
         const char *type, *pem, *why;
@@ -70,7 +65,6 @@ static void invalid_key_is_refused_without_quoting_it(void **state)
     struct dc_google_token_request ask = {0};
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *file = key_file(rows[i].type, rows[i].pem, "");
 
@@ -87,7 +81,7 @@ static void invalid_key_is_refused_without_quoting_it(void **state)
     assert_null(strstr(err.msg, "secret"));
 }
 
-static void token_responses_are_parsed_or_refused(void **state)
+TEST(token_responses_are_parsed_or_refused)
 {
     static const struct {
         int status;
@@ -106,7 +100,6 @@ static void token_responses_are_parsed_or_refused(void **state)
         {401, "x", DC_DENIED, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         char *token = NULL;
@@ -120,14 +113,4 @@ static void token_responses_are_parsed_or_refused(void **state)
             assert_string_equal(token, "T");
         dc_secret_free(&token);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(token_request_contains_a_signed_jwt),
-        cmocka_unit_test(invalid_key_is_refused_without_quoting_it),
-        cmocka_unit_test(token_responses_are_parsed_or_refused)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/bucket/test_bucket_url.c - the request URL of an object. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "bucket/client.h"
 #include "bucket/object_url.h"
+#include "lib/test.h"
 
-static void object_urls_map_to_request_urls(void **state)
+TEST(object_urls_map_to_request_urls)
 {
     static const struct {
         const char *text, *want, *region;
@@ -68,7 +63,6 @@ static void object_urls_map_to_request_urls(void **state)
         {"s3://minio.example:9000/images/a.img", "https://minio.example:9000/images/a.img", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_object_url u = {0};
         struct dc_err err = {0};
@@ -83,7 +77,7 @@ static void object_urls_map_to_request_urls(void **state)
     }
 }
 
-static void invalid_object_urls_are_refused(void **state)
+TEST(invalid_object_urls_are_refused)
 {
     static const struct {
         const char *text, *why;
@@ -114,7 +108,6 @@ static void invalid_object_urls_are_refused(void **state)
         {"gs+https://storage.googleapis.com/images", "does not specify an object"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_object_url u = {0};
         struct dc_err err = {0};
@@ -126,7 +119,7 @@ static void invalid_object_urls_are_refused(void **state)
     }
 }
 
-static void only_a_valid_region_changes_the_host(void **state)
+TEST(only_a_valid_region_changes_the_host)
 {
     static const char *const none[] = {"",
                                        "eu-west-1",
@@ -138,7 +131,6 @@ static void only_a_valid_region_changes_the_host(void **state)
     struct dc_object_url u = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_object_url_parse("s3://images/a.img#eu-west-1", &u, &err), 0);
     for (size_t i = 0; i < DC_LEN(none); i++)
         assert_false(dc_object_url_set_region(&u, none[i]));
@@ -149,7 +141,7 @@ static void only_a_valid_region_changes_the_host(void **state)
     dc_object_url_done(&u);
 }
 
-static void user_supplied_urls_are_normalised(void **state)
+TEST(user_supplied_urls_are_normalised)
 {
     static const struct {
         const char *text, *want; /* NULL: refused */
@@ -171,7 +163,6 @@ static void user_supplied_urls_are_normalised(void **state)
         {"gs://images/a.img", NULL, DC_STORE_S3},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         char url[DC_OBJECT_URL_SIZE];
@@ -183,7 +174,7 @@ static void user_supplied_urls_are_normalised(void **state)
     }
 }
 
-static void ambiguous_destinations_are_refused(void **state)
+TEST(ambiguous_destinations_are_refused)
 {
     static const struct {
         const char *text;
@@ -201,7 +192,6 @@ static void ambiguous_destinations_are_refused(void **state)
         {"s3://images/a/..", true, "two different keys"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         const int rc = dc_object_url_check_destination(rows[i].text, rows[i].is_prefix, &err);
@@ -211,7 +201,7 @@ static void ambiguous_destinations_are_refused(void **state)
     }
 }
 
-static void urls_of_earlier_backups_are_resolved(void **state)
+TEST(urls_of_earlier_backups_are_resolved)
 {
     static const char *const rows[][2] = {
         {"s3://b/./db \n", "s3://b/db"},
@@ -222,7 +212,6 @@ static void urls_of_earlier_backups_are_resolved(void **state)
         {"../a", "../a"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *url = dc_object_url_resolve(rows[i][0]);
 
@@ -231,7 +220,7 @@ static void urls_of_earlier_backups_are_resolved(void **state)
     }
 }
 
-static void region_is_read_from_a_redirect(void **state)
+TEST(region_is_read_from_a_redirect)
 {
     static const struct {
         int status;
@@ -248,24 +237,10 @@ static void region_is_read_from_a_redirect(void **state)
         {307, NULL, NULL, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char region[DC_REGION_SIZE];
 
         dc_bucket_read_region(rows[i].status, rows[i].header, rows[i].location, region);
         assert_string_equal(region, rows[i].want);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(object_urls_map_to_request_urls),
-                                       cmocka_unit_test(invalid_object_urls_are_refused),
-                                       cmocka_unit_test(only_a_valid_region_changes_the_host),
-                                       cmocka_unit_test(user_supplied_urls_are_normalised),
-                                       cmocka_unit_test(ambiguous_destinations_are_refused),
-                                       cmocka_unit_test(urls_of_earlier_backups_are_resolved),
-                                       cmocka_unit_test(region_is_read_from_a_redirect)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cache_decisions.c - which volumes the cache deletes, admits and adds. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "cache/plan.h"
+#include "lib/test.h"
 
 #define DAY   86400000LL
 #define NOW   (100 * DAY)
@@ -165,9 +160,8 @@ static void describe_plan(const struct dc_cache_plan *p, const struct dc_cache_i
                        p->namespace_limit_reached ? " in namespace" : "");
 }
 
-static void each_cache_state_gets_the_expected_step(void **state)
+TEST(each_cache_state_gets_the_expected_step)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct row row = rows[i];
         const struct dc_cache_limits limits = {.cluster_bytes = row.cluster_bytes,
@@ -197,25 +191,15 @@ void *__wrap_calloc(size_t n, size_t size)
     return __real_calloc(n, size);
 }
 
-static void planning_fails_cleanly_without_memory(void **state)
+TEST(planning_fails_cleanly_without_memory)
 {
     const struct dc_cache_limits limits = {0};
     const struct dc_cache_world empty = {rows->items, 0, &limits, NOW};
     struct dc_cache_plan plan;
 
-    (void)state;
     for (unsigned n = 0; n <= 3; n++) {
         failing_allocation = n;
         assert_int_equal(dc_cache_plan_next(&empty, &plan), n == 0);
     }
     assert_int_equal(dc_cache_usage(&empty), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_cache_state_gets_the_expected_step),
-        cmocka_unit_test(planning_fails_cleanly_without_memory)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

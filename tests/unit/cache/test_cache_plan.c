@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cache/test_cache_plan.c - the cache's plan for many PVCs, and how much work it takes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "cache/plan.h"
+#include "lib/test.h"
 
 #define MANY 4096
 
@@ -49,12 +44,11 @@ static struct dc_cache_plan make_plan(const struct dc_cache_item *items, size_t 
     return plan;
 }
 
-static void planning_does_not_compare_all_pairs_of_volumes(void **state)
+TEST(planning_does_not_compare_all_pairs_of_volumes)
 {
     static struct dc_cache_item items[MANY];
     static char names[MANY][8];
 
-    (void)state;
     for (unsigned i = 0; i < MANY; i += 2) {
         (void)snprintf(names[i], sizeof names[i], "%u", i);
         items[i] = items[i + 1] = make_filled(names[i], names[i], "v1", 1);
@@ -67,13 +61,12 @@ static void planning_does_not_compare_all_pairs_of_volumes(void **state)
     assert_in_range(comparisons, MANY, 64 * MANY);
 }
 
-static void a_volume_is_deleted_when_a_later_version_is_cached(void **state)
+TEST(a_volume_is_deleted_when_a_later_version_is_cached)
 {
     struct dc_cache_item items[] = {
         make_filled("a", "s", "v1", 3), make_filled("a", "other", "v1", 1),
         make_filled("a", "s", "v1", 1), make_filled("a", "s", "v2", 2)};
 
-    (void)state;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 9).item, &items[2]);
     items[2].deleting = true;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 9).item, &items[3]);
@@ -81,37 +74,24 @@ static void a_volume_is_deleted_when_a_later_version_is_cached(void **state)
     assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_IDLE);
 }
 
-static void evicts_copies_of_the_full_namespace(void **state)
+TEST(evicts_copies_of_the_full_namespace)
 {
     struct dc_cache_item items[] = {make_filled("a", "s", "v1", 1),
                                     make_filled("b", "t", "v1", 1),
                                     make_filled("b", "t", "v1", 1)};
 
-    (void)state;
     items[2].copy = true;
     items[2].parent = &items[1];
     items[2].used_ms = 5;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 1).item, &items[2]);
 }
 
-static void spares_are_counted_for_the_import_that_requests_them(void **state)
+TEST(spares_are_counted_for_the_import_that_requests_them)
 {
     struct dc_cache_item item = make_filled("a", "s", "v1", 1);
 
-    (void)state;
     item.spares = 1;
     assert_int_equal(make_plan(&item, 1, 1).step, DC_CACHE_IDLE);
     item.spares_ns = "b";
     assert_int_equal(make_plan(&item, 1, 1).step, DC_CACHE_ADD_SPARE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(planning_does_not_compare_all_pairs_of_volumes),
-        cmocka_unit_test(a_volume_is_deleted_when_a_later_version_is_cached),
-        cmocka_unit_test(evicts_copies_of_the_full_namespace),
-        cmocka_unit_test(spares_are_counted_for_the_import_that_requests_them)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cache/test_cache_sharing.c - which Imports may share a cache with other namespaces. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/crypto/digest.h"
 #include "base/num.h"
+#include "lib/test.h"
 #include "shared/volumes/cache_pvc.h"
 
 static bool is_shared(json_t *stolen_spec)
@@ -22,7 +17,7 @@ static bool is_shared(json_t *stolen_spec)
     return dc_cache_is_shared(import, &all);
 }
 
-static void credentials_that_can_only_list_get_no_cached_files(void **state)
+TEST(credentials_that_can_only_list_get_no_cached_files)
 {
     static const struct {
         const char *source, *field;
@@ -38,7 +33,6 @@ static void credentials_that_can_only_list_get_no_cached_files(void **state)
         {"registry", "secretRef", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const char *source = rows[i].source, *field = rows[i].field;
 
@@ -54,7 +48,7 @@ static void credentials_that_can_only_list_get_no_cached_files(void **state)
 }
 
 /* The expected hash of each spec is the one under which version 0.6.0 cached it. */
-static void image_files_cached_with_the_old_modes_are_not_found(void **state)
+TEST(image_files_cached_with_the_old_modes_are_not_found)
 {
     static const struct {
         const char *spec;
@@ -67,7 +61,6 @@ static void image_files_cached_with_the_old_modes_are_not_found(void **state)
         {"{\"registry\":{}}", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *import =
             json_pack("{so}", "spec", json_loads(rows[i].spec, 0, NULL));
@@ -79,13 +72,4 @@ static void image_files_cached_with_the_old_modes_are_not_found(void **state)
         assert_true(dc_cache_hash_source(import, true, now));
         assert_int_equal(strncmp(old, now, strlen(now)) == 0, rows[i].is_found);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(credentials_that_can_only_list_get_no_cached_files),
-        cmocka_unit_test(image_files_cached_with_the_old_modes_are_not_found)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

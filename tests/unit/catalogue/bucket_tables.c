@@ -11,7 +11,6 @@
 #include "chain/index.h"
 #include "chain/manifests_header.h"
 #include "lib/fault.h"
-#include "lib/test.h"
 
 enum { TEXT_SIZE = 4096, DATA_BYTES = 1000 };
 
@@ -437,24 +436,4 @@ void bucket_register_table(const struct bucket_table *table, int position)
             fault, position,
             (struct CMUnitTest){.name = t->name, .test_func = run_table, .initial_state = t});
     }
-}
-
-int bucket_run_tables(const struct bucket_table *tables, size_t n)
-{
-    static const char *const endings[FAULTS] = {"", ", with timeouts", ", with little memory"};
-    dc_autofree struct CMUnitTest *units = calloc(FAULTS * n, sizeof *units);
-    dc_autofree struct test *tests = calloc(FAULTS * n, sizeof *tests);
-
-    if (!units || !tests)
-        return 1;
-    json_set_alloc_funcs(malloc, free);
-    for (size_t i = 0; i < FAULTS * n; i++) {
-        struct test *t = &tests[i];
-
-        *t = (struct test){.table = &tables[i % n], .fault = (enum fault)(i / n)};
-        (void)snprintf(t->name, sizeof t->name, "%s%s", t->table->name, endings[t->fault]);
-        units[i] =
-            (struct CMUnitTest){.name = t->name, .test_func = run_table, .initial_state = t};
-    }
-    return _cmocka_run_group_tests("tables", units, FAULTS * n, NULL, NULL);
 }

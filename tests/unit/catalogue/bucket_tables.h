@@ -22,17 +22,11 @@
  * with each allocation failing, which must end the action or leave its result unchanged.
  */
 #pragma once
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "catalogue/retention_decision.h"
 #include "chain/backup_names.h"
 #include "lib/memory_store.h"
+#include "lib/test.h"
 
 #define OWNER     "/" DC_BACKUP_OWNER
 #define MANIFESTS "/" DC_BACKUP_MANIFESTS
@@ -69,13 +63,6 @@ struct bucket_table {
     const char *script; /* Runs before that of each row. */
     int (*action)(struct bucket *b, struct dc_err *err);
 };
-#define BUCKET_TABLE(rows, script, action)        \
-    {                                             \
-#rows, rows, DC_LEN(rows), script, action \
-    }
-
-/* Returns the exit code of the test program. */
-int bucket_run_tables(const struct bucket_table *tables, size_t n);
 
 /* Defines a test from an array of rows, and gives it the array's name. */
 #define BUCKET_TEST(rows, script, action)                                               \

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_ancestry.c - which backups continue the data of which earlier ones. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/retention.h"
 #include "catalogue/ancestry.h"
+#include "lib/test.h"
 
 #define DAY(n)      "db-1970010" #n "-000000"
 #define BACKUPS_MAX 8
@@ -45,7 +42,7 @@ static struct dc_catalogue make_catalogue(const char *const *backups)
     return c;
 }
 
-static void being_later_does_not_continue_a_backup(void **state)
+TEST(being_later_does_not_continue_a_backup)
 {
     static const struct {
         const char *name;
@@ -84,7 +81,6 @@ static void being_later_does_not_continue_a_backup(void **state)
         {"restored from another schedule", "web", "from=" DAY(9), false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done)
         struct dc_catalogue c =
@@ -100,7 +96,7 @@ static void being_later_does_not_continue_a_backup(void **state)
 
 #define CREATED(n) " (created before 1970-01-0" #n "T00:00:00Z)"
 
-static void unrelated_lines_are_offered_as_candidates(void **state)
+TEST(unrelated_lines_are_offered_as_candidates)
 {
     static const struct {
         const char *name;
@@ -146,7 +142,6 @@ static void unrelated_lines_are_offered_as_candidates(void **state)
         {"a backup of another schedule", {"line=a web", "line=b"}, DAY(3) CREATED(3)},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
         char text[DC_CANDIDATES_SIZE] = "stale";
@@ -158,21 +153,19 @@ static void unrelated_lines_are_offered_as_candidates(void **state)
     }
 }
 
-static void later_backups_are_not_candidates(void **state)
+TEST(later_backups_are_not_candidates)
 {
     DC_AUTO(dc_catalogue_done)
     struct dc_catalogue c = make_catalogue((const char *const[]){"line=a", "line=b", NULL});
     char text[DC_CANDIDATES_SIZE];
 
-    (void)state;
     assert_false(dc_history_has_diverged(&c, c.backups, "data", text));
 }
 
-static void a_long_list_of_candidates_is_truncated(void **state)
+TEST(a_long_list_of_candidates_is_truncated)
 {
     const int fits = DC_CANDIDATES_SIZE - sizeof(DAY(3) " (continues ), " DAY(2) CREATED(2));
 
-    (void)state;
     for (int len = fits; len <= fits + 1; len++) {
         char lineage[DC_LINEAGE_SIZE], text[DC_CANDIDATES_SIZE];
 
@@ -185,7 +178,7 @@ static void a_long_list_of_candidates_is_truncated(void **state)
     }
 }
 
-static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
+TEST(an_export_learns_that_a_restore_would_need_a_choice)
 {
     static const struct {
         const char *name;
@@ -202,7 +195,6 @@ static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
         {"another owner's backup has another schedule", {"line=a ours", "foreign web"}, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
         char text[DC_AMBIGUITY_SIZE] = "stale";
@@ -214,7 +206,7 @@ static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
     }
 }
 
-static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state)
+TEST(a_replica_is_replaced_only_while_another_keeps_its_data)
 {
     /* Each volume has one letter per backup, which is its line. '-' is an unfinished backup. */
     static const struct {
@@ -238,7 +230,6 @@ static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state
         {"names without numbers", "data", "abb", "logs", "xxx", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done)
         struct dc_catalogue c = make_catalogue((const char *const[]){"", "", "", NULL});
@@ -258,18 +249,4 @@ static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state
             rows[i].is_replaced)
             fail_msg("%s", rows[i].name);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(being_later_does_not_continue_a_backup),
-        cmocka_unit_test(unrelated_lines_are_offered_as_candidates),
-        cmocka_unit_test(later_backups_are_not_candidates),
-        cmocka_unit_test(a_long_list_of_candidates_is_truncated),
-        cmocka_unit_test(an_export_learns_that_a_restore_would_need_a_choice),
-        cmocka_unit_test(a_replica_is_replaced_only_while_another_keeps_its_data),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

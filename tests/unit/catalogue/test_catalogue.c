@@ -4,6 +4,7 @@
 
 #include "catalogue/adoption.h"
 #include "catalogue/prune.h"
+#include "lib/test.h"
 
 static int list_backups(struct bucket *b, struct dc_err *err)
 {
@@ -79,6 +80,8 @@ static const struct bucket_row the_listing_shows_what_protects_a_backup[] = {
     {"the oldest comes first", "export a; export b; date a/* 70", "b a"},
 };
 
+BUCKET_TEST(the_listing_shows_what_protects_a_backup, "", list_backups);
+
 static int read_all(struct bucket *b, struct dc_err *err)
 {
     return dc_catalogue_list(&b->top, NULL, &b->catalogue, err) == 0
@@ -106,6 +109,8 @@ static const struct bucket_row backups_are_ordered_by_age_and_dependency[] = {
      "Wed Thu Tue Mon"},
     {"a forged cycle ends", "export Mon Tue; export Tue Mon", "Mon Tue"},
 };
+
+BUCKET_TEST(backups_are_ordered_by_age_and_dependency, "", sort_backups);
 
 static int adopt(struct bucket *b, struct dc_err *err)
 {
@@ -157,6 +162,8 @@ static const struct bucket_row ownership_needs_a_marker_or_a_record[] = {
     {"the store drops the new marker", "owner=them; export Mon; from=them; fail write * OK",
      ""},
 };
+
+BUCKET_TEST(ownership_needs_a_marker_or_a_record, "", list_owned_backups);
 
 static int report_pruned(void *arg, const struct dc_backup *backup,
                          const struct dc_removed *removed, struct dc_err *err)
@@ -211,14 +218,4 @@ static const struct bucket_row pruning_keeps_what_may_be_needed[] = {
      "left=Mon,Tue"},
 };
 
-int main(void)
-{
-    static const struct bucket_table tables[] = {
-        BUCKET_TABLE(the_listing_shows_what_protects_a_backup, "", list_backups),
-        BUCKET_TABLE(backups_are_ordered_by_age_and_dependency, "", sort_backups),
-        BUCKET_TABLE(ownership_needs_a_marker_or_a_record, "", list_owned_backups),
-        BUCKET_TABLE(pruning_keeps_what_may_be_needed, "", keep_only_the_last),
-    };
-
-    return bucket_run_tables(tables, DC_LEN(tables));
-}
+BUCKET_TEST(pruning_keeps_what_may_be_needed, "", keep_only_the_last);

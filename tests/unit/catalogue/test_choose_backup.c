@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_choose_backup.c - which backup a new PVC gets, and when it waits or starts empty. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -145,7 +146,7 @@ static void choose(struct scene *s)
     scene_add(s, !strstr(err.msg, get_text("says")), "%s", err.msg);
 }
 
-static void a_bad_backup_is_never_replaced_by_an_older_one(void **state)
+TEST(a_bad_backup_is_never_replaced_by_an_older_one)
 {
     static const struct scene_case rows[] = {
         {"the latest backup", "", "4 of 4"},
@@ -200,11 +201,10 @@ static void a_bad_backup_is_never_replaced_by_an_older_one(void **state)
          "waits"},
     };
 
-    (void)state;
     scene_check(BUCKET, rows, DC_LEN(rows), choose);
 }
 
-static void an_empty_start_needs_evidence(void **state)
+TEST(an_empty_start_needs_evidence)
 {
     static const struct scene_case rows[] = {
         {"no backup has the volume", "stored=true inside=true", "empty"},
@@ -232,14 +232,13 @@ static void an_empty_start_needs_evidence(void **state)
         {"versions cannot be listed", "b=null down=versions", "error"},
     };
 
-    (void)state;
     scene_check(BUCKET NO_DATA, rows, DC_LEN(rows), choose);
 }
 
 #define SIBLING(from, latest) \
     "sibling='logs line=new from=" DAY(from) " latest=" DAY(latest) "' "
 
-static void the_volumes_of_a_workload_come_from_one_backup(void **state)
+TEST(the_volumes_of_a_workload_come_from_one_backup)
 {
     static const struct scene_case rows[] = {
         {"the sibling's backup", "", "2 of 3"},
@@ -277,11 +276,10 @@ static void the_volumes_of_a_workload_come_from_one_backup(void **state)
         {"no backup has the volume", NO_DATA, "empty"},
     };
 
-    (void)state;
     scene_check(BUCKET SIBLING(2, 3), rows, DC_LEN(rows), choose);
 }
 
-static void the_choice_agrees_with_the_namespaces_own_export(void **state)
+TEST(the_choice_agrees_with_the_namespaces_own_export)
 {
     static const struct scene_case rows[] = {
         {"a later backup of the same export", "", "4 of 4"},
@@ -303,18 +301,5 @@ static void the_choice_agrees_with_the_namespaces_own_export(void **state)
         {"the history is split", "b.r.v.data=line=b says='last stored " DAY(3) "'", "waits"},
     };
 
-    (void)state;
     scene_check(BUCKET "own=" DAY(3), rows, DC_LEN(rows), choose);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_bad_backup_is_never_replaced_by_an_older_one),
-        cmocka_unit_test(an_empty_start_needs_evidence),
-        cmocka_unit_test(the_volumes_of_a_workload_come_from_one_backup),
-        cmocka_unit_test(the_choice_agrees_with_the_namespaces_own_export),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_pushed_disks.c - which pushed backups are of the same disk, and which of them are kept. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "catalogue/push_source.h"
 #include "catalogue/retention_decision.h"
@@ -49,7 +50,7 @@ static void compare_two(struct scene *s)
 #define FROM(backup, source) "b." #backup ".v.disk.source=" #source " "
 #define RECORDED             FROM(p, x) FROM(q, x)
 
-static void sources_or_else_names_identify_a_disk(void **state)
+TEST(sources_or_else_names_identify_a_disk)
 {
     static const struct scene_case rows[] = {
         {"different names without sources", "", ""},
@@ -84,7 +85,6 @@ static void sources_or_else_names_identify_a_disk(void **state)
         {"the clock decides", "b.p.v.disk.clock=1", "reversed"},
     };
 
-    (void)state;
     scene_check("b.p.v.disk={} b.q.v.disk={}", rows, DC_LEN(rows), compare_two);
 }
 
@@ -104,7 +104,7 @@ static void prune(struct scene *s)
 
 #define TWO_DISKS "last=1 " FROM(p, x) FROM(q, x) FROM(r, x) FROM(s, y) FROM(t, y)
 
-static void the_rules_apply_to_each_source(void **state)
+TEST(the_rules_apply_to_each_source)
 {
     static const struct scene_case rows[] = {
         {"two sources", "", "r t"},
@@ -131,16 +131,5 @@ static void the_rules_apply_to_each_source(void **state)
          "last=2 b.r.v.logs.source=z b.t.v.logs.source=z b.s.v.logs.source=z", "r s t"},
     };
 
-    (void)state;
     scene_check(TWO_DISKS, rows, DC_LEN(rows), prune);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sources_or_else_names_identify_a_disk),
-        cmocka_unit_test(the_rules_apply_to_each_source),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "chain/manifests_header.h"
 #include "lib/dir_fixture.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 #define CHAIN               "export Mon; export Tue Mon"
 #define WITH_KEY            "key=" BUCKET_KEY
@@ -107,6 +108,8 @@ static const struct bucket_row unknown_dependencies_never_count_as_none[] = {
      "complete good needs=Thu"},
 };
 
+BUCKET_TEST(unknown_dependencies_never_count_as_none, CHAIN, describe_state);
+
 static const struct bucket_row only_an_intact_backup_is_good[] = {
     {"its base is missing", "erase Mon/*; problem=needs Mon/disk.zst, which is missing",
      "damaged needs=Mon"},
@@ -169,6 +172,8 @@ static const struct bucket_row only_an_intact_backup_is_good[] = {
      "damaged needs=Mon"},
 };
 
+BUCKET_TEST(only_an_intact_backup_is_good, CHAIN, describe_state);
+
 #define IMPORT_OF(version) \
     "edit Tue" MANIFESTS " kind|apiVersion: populator.cdi.kubevirt.io/" version "\nkind"
 #define NEWER "newer needs=Mon needs=unknown"
@@ -197,6 +202,8 @@ static const struct bucket_row an_unknown_version_is_newer[] = {
      "newer needs=unknown UNSUPPORTED"},
 };
 
+BUCKET_TEST(an_unknown_version_is_newer, CHAIN, describe_state);
+
 static const struct bucket_row a_loss_degrades_a_backup[] = {
     {"a skipped hook", MARKER_LINES("indications Online,HooksNotAllowed"),
      "degraded good needs=Mon"},
@@ -204,6 +211,8 @@ static const struct bucket_row a_loss_degrades_a_backup[] = {
     {"it is partial too", MARKER_LINES("indications LiveFiles") "; " LACKS("a"),
      "partial good needs=Mon missing=a"},
 };
+
+BUCKET_TEST(a_loss_degrades_a_backup, CHAIN, describe_state);
 
 static const struct bucket_row an_outage_is_an_error[] = {
     {"three server errors",
@@ -216,6 +225,8 @@ static const struct bucket_row an_outage_is_an_error[] = {
     {"the listing is denied", "fail list * DENIED", "error=DENIED"},
 };
 
+BUCKET_TEST(an_outage_is_an_error, CHAIN, describe_state);
+
 static const struct bucket_row a_missing_key_is_not_damage[] = {
     {"the right key", "export Tue; " WITH_KEY, "complete good names-key"},
     {"no key", "export Tue Mon", "needs-key needs=Mon names-key DENIED"},
@@ -227,6 +238,8 @@ static const struct bucket_row a_missing_key_is_not_damage[] = {
      "export Tue; " MARKER_LINES("object manifests.yaml"), "needs-key names-key DENIED"},
     {"a push without its key", "push Tue Mon", "needs-key needs=Mon names-key DENIED"},
 };
+
+BUCKET_TEST(a_missing_key_is_not_damage, "encrypted", describe_state);
 
 static const struct bucket_row a_push_is_owned_only_through_its_markers[] = {
     {"it is complete", "", "complete good needs=Mon"},
@@ -245,6 +258,8 @@ static const struct bucket_row a_push_is_owned_only_through_its_markers[] = {
      "complete needs=Mon"},
     {"an earlier one does not", DRILLED("tried 432010\nsuspect 1"), "complete good needs=Mon"},
 };
+
+BUCKET_TEST(a_push_is_owned_only_through_its_markers, "push Mon; push Tue Mon", describe_state);
 
 #define DELETING(marker) "edit Tue" marker " \nend\n|\nend\n" DC_MARKER_DELETING
 /* The index "junk" has this ID. */
@@ -276,6 +291,8 @@ static const struct bucket_row an_interrupted_command_leaves_the_truth[] = {
      "complete good being-deleted"},
 };
 
+BUCKET_TEST(an_interrupted_command_leaves_the_truth, "push Mon; push Tue Mon", describe_state);
+
 static const struct bucket_row old_versions_count_only_if_they_agree[] = {
     {"everything was deleted", "hide *", "complete good"},
     {"the manifests were overwritten with junk", "put Tue" MANIFESTS " junk", "complete good"},
@@ -288,6 +305,9 @@ static const struct bucket_row old_versions_count_only_if_they_agree[] = {
      "error=NOT_FOUND"},
     {"the index may refer to a later version", "size Tue/disk.zst 1", "complete good"},
 };
+
+BUCKET_TEST(old_versions_count_only_if_they_agree, "versions; oldest; export Tue",
+            describe_state);
 
 /* --- Markers --- */
 
@@ -337,6 +357,8 @@ static const struct bucket_row the_marker_gives_the_volumes_and_the_time[] = {
      "volumes=disk,logs time=10 disk:unknown@10 logs:sda@10"},
 };
 
+BUCKET_TEST(the_marker_gives_the_volumes_and_the_time, "", describe_marker);
+
 static int read_markers_twice(struct bucket *b, struct dc_err *err)
 {
     struct dc_catalogue *c = &b->catalogue;
@@ -361,6 +383,8 @@ static const struct bucket_row only_the_requested_markers_are_read[] = {
     {"denied markers are no outage", "fail read * DENIED", "manual Mon Tue reads=3"},
 };
 
+BUCKET_TEST(only_the_requested_markers_are_read, CHAIN "; export manual", read_markers_twice);
+
 static int read_again(struct bucket *b, struct dc_err *err)
 {
     if (read_all(b, err) != 0 ||
@@ -375,6 +399,8 @@ static const struct bucket_row a_backup_is_read_at_most_once[] = {
     {"one is stored and one is gone", "export Mon; gone=Tue; count-reads",
      "gone unowned reads=3"},
 };
+
+BUCKET_TEST(a_backup_is_read_at_most_once, "", read_again);
 
 /* --- The cache --- */
 
@@ -435,6 +461,8 @@ static const struct bucket_row the_cache_hides_no_change[] = {
      "complete good names-key reads=0"},
 };
 
+BUCKET_TEST(the_cache_hides_no_change, CHAIN, read_with_cache);
+
 static int read_padded_marker(struct bucket *b, struct dc_err *err)
 {
     dc_autofree char *step =
@@ -448,6 +476,8 @@ static const struct bucket_row large_markers_are_not_cached[] = {
     {"at the limit", "bytes=16384", "complete good unowned reads=0"},
     {"above it", "bytes=16385", "complete good unowned reads=1"},
 };
+
+BUCKET_TEST(large_markers_are_not_cached, "export Mon; count-reads", read_padded_marker);
 
 /* --- Manifests and compression --- */
 
@@ -475,6 +505,9 @@ static const struct bucket_row a_restore_gets_the_manifests_and_the_compression[
      "erase *; export Tue; edit Tue" OWNER " 432010|1; put Tue/disk.gz", "zstd"},
     {"corrupt manifests", "put Tue" MANIFESTS " junk", "error=CORRUPT"},
 };
+
+BUCKET_TEST(a_restore_gets_the_manifests_and_the_compression, CHAIN "; erase *" OWNER,
+            load_for_restore);
 
 /* --- Symbolic links --- */
 
@@ -527,33 +560,5 @@ static const struct bucket_row a_backup_needs_the_target_of_a_link[] = {
     {"the link is a loop", "target=latest", "error=REMOTE"},
 };
 
-int main(void)
-{
-    static const struct bucket_table tables[] = {
-        BUCKET_TABLE(unknown_dependencies_never_count_as_none, CHAIN, describe_state),
-        BUCKET_TABLE(only_an_intact_backup_is_good, CHAIN, describe_state),
-        BUCKET_TABLE(an_unknown_version_is_newer, CHAIN, describe_state),
-        BUCKET_TABLE(a_loss_degrades_a_backup, CHAIN, describe_state),
-        BUCKET_TABLE(an_outage_is_an_error, CHAIN, describe_state),
-        BUCKET_TABLE(a_missing_key_is_not_damage, "encrypted", describe_state),
-        BUCKET_TABLE(a_push_is_owned_only_through_its_markers, "push Mon; push Tue Mon",
-                     describe_state),
-        BUCKET_TABLE(an_interrupted_command_leaves_the_truth, "push Mon; push Tue Mon",
-                     describe_state),
-        BUCKET_TABLE(old_versions_count_only_if_they_agree, "versions; oldest; export Tue",
-                     describe_state),
-        BUCKET_TABLE(the_marker_gives_the_volumes_and_the_time, "", describe_marker),
-        BUCKET_TABLE(only_the_requested_markers_are_read, CHAIN "; export manual",
-                     read_markers_twice),
-        BUCKET_TABLE(a_backup_is_read_at_most_once, "", read_again),
-        BUCKET_TABLE(the_cache_hides_no_change, CHAIN, read_with_cache),
-        BUCKET_TABLE(large_markers_are_not_cached, "export Mon; count-reads",
-                     read_padded_marker),
-        BUCKET_TABLE(a_restore_gets_the_manifests_and_the_compression, CHAIN "; erase *" OWNER,
-                     load_for_restore),
-        BUCKET_TABLE(a_backup_needs_the_target_of_a_link, "push Mon; push Tue latest",
-                     read_through_link),
-    };
-
-    return bucket_run_tables(tables, DC_LEN(tables));
-}
+BUCKET_TEST(a_backup_needs_the_target_of_a_link, "push Mon; push Tue latest",
+            read_through_link);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_remove_backup.c - the last checks before a backup's objects are deleted. */
+#include "lib/test.h"
 #include "unit/catalogue/bucket_tables.h"
 
 #include "decant/logging.h"
@@ -73,6 +74,8 @@ static const struct bucket_row only_the_owners_objects_are_deleted[] = {
     {"the store keeps the marker", "fail delete a" OWNER " OK", "left=1 error=REMOTE"},
 };
 
+BUCKET_TEST(only_the_owners_objects_are_deleted, "export a", remove_backup);
+
 static const struct bucket_row without_a_marker_the_manifests_list_the_objects[] = {
     {"any size", "low-memory", "deleted=4"},
     {"the recorded size", "size a" INDEX " 500; bytes=1500", "deleted=4"},
@@ -93,6 +96,9 @@ static const struct bucket_row without_a_marker_the_manifests_list_the_objects[]
     {"data that the index does not list", "put a/disk.gz", "deleted=4 left=1"},
     {"the index is denied", "fail read a" INDEX " DENIED", "left=4 error=DENIED"},
 };
+
+BUCKET_TEST(without_a_marker_the_manifests_list_the_objects,
+            "export a; erase a" OWNER "; unmarked", remove_backup);
 
 static const struct bucket_row a_protected_version_keeps_the_whole_backup[] = {
     {"no protection", "", "deleted=4"},
@@ -149,6 +155,8 @@ static const struct bucket_row a_protected_version_keeps_the_whole_backup[] = {
      "deleted=4 old-versions=1"},
 };
 
+BUCKET_TEST(a_protected_version_keeps_the_whole_backup, "versions; export a", remove_backup);
+
 #define STOPS            "fail delete* a" MANIFESTS " REMOTE"
 #define VERSIONS         "erase *; versions; export a; "
 #define REPLACED(marker) "put a/other.zst; edit a" marker " time|object other.zst\ntime"
@@ -167,6 +175,8 @@ static const struct bucket_row an_interrupted_deletion_is_recognisable[] = {
      "left=5 error=REMOTE"},
 };
 
+BUCKET_TEST(an_interrupted_deletion_is_recognisable, "export a; intent", remove_backup);
+
 static const struct bucket_row only_a_push_can_extend_its_marker[] = {
     {"a push",
      "low-memory; push a; " REPLACED(PUSH) "; remover=push; marker=disk" DC_BACKUP_PUSH,
@@ -175,19 +185,10 @@ static const struct bucket_row only_a_push_can_extend_its_marker[] = {
     {"an export", "export a; " REPLACED(OWNER), "deleted=4 left=1"},
 };
 
+BUCKET_TEST(only_a_push_can_extend_its_marker, "versions", remove_backup);
+
 int main(void)
 {
-    static const struct bucket_table tables[] = {
-        BUCKET_TABLE(only_the_owners_objects_are_deleted, "export a", remove_backup),
-        BUCKET_TABLE(without_a_marker_the_manifests_list_the_objects,
-                     "export a; erase a" OWNER "; unmarked", remove_backup),
-        BUCKET_TABLE(a_protected_version_keeps_the_whole_backup, "versions; export a",
-                     remove_backup),
-        BUCKET_TABLE(an_interrupted_deletion_is_recognisable, "export a; intent",
-                     remove_backup),
-        BUCKET_TABLE(only_a_push_can_extend_its_marker, "versions", remove_backup),
-    };
-
     dc_log_set_threshold(DC_LOG_ERROR);
-    return bucket_run_tables(tables, DC_LEN(tables));
+    return t_run_tests(NULL, NULL);
 }

@@ -3,16 +3,13 @@
  * test_retention_decision.c - which backups of a catalogue stay, for their owner and for prune.
  */
 #include <ctype.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "catalogue/retention_decision.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 enum { MOST = 16, DAY = 86400 };
 
@@ -117,7 +114,7 @@ static void check_row(const struct dc_prune_policy *k, const char *stored, const
         fail_msg("of %s, %s stay; expected %s", stored, kept, expected);
 }
 
-static void owners_and_prune_agree(void **state)
+TEST(owners_and_prune_agree)
 {
     static const struct {
         const char *name;
@@ -182,7 +179,6 @@ static void owners_and_prune_agree(void **state)
         {"a verified backup has failed since", 1, "A=?B", "B"},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(rows); i++) {
         print_message("%s\n", rows[i / 2].name);
         check_row(&(struct dc_prune_policy){.rules.last = rows[i / 2].last, .is_owner = i % 2},
@@ -190,12 +186,11 @@ static void owners_and_prune_agree(void **state)
     }
 }
 
-static void people_can_let_more_go(void **state)
+TEST(people_can_let_more_go)
 {
     static const char *const data[] = {"data"}, *const key[] = {"old"},
                              *const name[] = {"A", ""};
 
-    (void)state;
     check_row(&(struct dc_prune_policy){.rules.last = 1, .volumes_to_forget = {data, 1}},
               "AbC.d.", "Cd");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .volumes_to_forget = {data, 1}},
@@ -209,7 +204,7 @@ static void people_can_let_more_go(void **state)
     assert_false(dc_names_contain((struct dc_names){name, 2}, ""));
 }
 
-static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
+TEST(a_selected_backup_is_deleted_unless_it_is_protected)
 {
     static const char *const both[] = {"data", "logs"};
     static const struct {
@@ -228,7 +223,6 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
         {"it is the last verified one", "AB=C", "AC"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         print_message("%s\n", rows[i].name);
         check_row(&(struct dc_prune_policy){.selected = "B"}, rows[i].stored, rows[i].kept);
@@ -237,7 +231,7 @@ static void a_selected_backup_is_deleted_unless_it_is_protected(void **state)
               "A");
 }
 
-static void what_replaces_an_expired_backup_is_verified_first(void **state)
+TEST(what_replaces_an_expired_backup_is_verified_first)
 {
     static const struct {
         const char *name;
@@ -255,7 +249,6 @@ static void what_replaces_an_expired_backup_is_verified_first(void **state)
     };
     const struct dc_prune_policy k = {.rules.last = 1, .assumes_verified = true};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
 
@@ -266,11 +259,10 @@ static void what_replaces_an_expired_backup_is_verified_first(void **state)
     }
 }
 
-static void only_the_owner_knows_what_is_written_or_read(void **state)
+TEST(only_the_owner_knows_what_is_written_or_read)
 {
     static const char *const read[] = {"b"};
 
-    (void)state;
     check_row(&(struct dc_prune_policy){.rules.last = 1}, "Ab_C", "AbC");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "Ab_C", "C");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
@@ -278,7 +270,7 @@ static void only_the_owner_knows_what_is_written_or_read(void **state)
     check_row(&(struct dc_prune_policy){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
 }
 
-static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
+TEST(an_unfinished_backup_is_pruned_after_a_silent_day)
 {
     static const struct {
         const char *name;
@@ -295,7 +287,6 @@ static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
         {"there is no later backup", "BA_", 1, 2, DAY + 2, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         struct dc_err err = {0};
@@ -310,7 +301,7 @@ static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
     }
 }
 
-static void a_base_is_needed_until_its_dependants_are_gone(void **state)
+TEST(a_base_is_needed_until_its_dependants_are_gone)
 {
     static const struct {
         const char *name;
@@ -337,7 +328,6 @@ static void a_base_is_needed_until_its_dependants_are_gone(void **state)
         {"an earlier backup does not need it", "AZ", false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         const struct dc_backup *z = dc_catalogue_find(&c, "Z");
@@ -349,7 +339,7 @@ static void a_base_is_needed_until_its_dependants_are_gone(void **state)
     }
 }
 
-static void the_first_backup_reports_why_it_is_kept(void **state)
+TEST(the_first_backup_reports_why_it_is_kept)
 {
     static const struct {
         const char *name;
@@ -368,7 +358,6 @@ static void the_first_backup_reports_why_it_is_kept(void **state)
     };
     const struct dc_prune_policy k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         dc_autojson json_t *last_copies = dc_backup_list_last_copies(&c, c.backups);
@@ -383,12 +372,11 @@ static void the_first_backup_reports_why_it_is_kept(void **state)
     }
 }
 
-static void a_failed_allocation_is_reported(void **state)
+TEST(a_failed_allocation_is_reported)
 {
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("A");
     struct dc_err err = {0};
 
-    (void)state;
     t_fault_arm(0);
     assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), -1);
     assert_string_equal(err.msg, "list of backups");
@@ -402,17 +390,15 @@ static void a_failed_allocation_is_reported(void **state)
     assert_true(t_fault_disarm());
 }
 
-static void a_damaged_day_does_not_count(void **state)
+TEST(a_damaged_day_does_not_count)
 {
-    (void)state;
     check_row(&(struct dc_prune_policy){.rules.periods[DC_DAILY] = 2}, "ABC!D", "BCD");
 }
 
-static void a_verdict_that_is_not_understood_is_a_suspicion(void **state)
+TEST(a_verdict_that_is_not_understood_is_a_suspicion)
 {
     struct dc_verdict v;
 
-    (void)state;
     dc_verdict_parse(
         "decant-drill 1\ntried 7\nrestored 5\nsuspect 0\nlater x\ndamage a\tb\nend\n", &v);
     assert_true(v.tried_s == 7 && v.restored_s == 5 && !v.is_suspect);
@@ -423,11 +409,10 @@ static void a_verdict_that_is_not_understood_is_a_suspicion(void **state)
     assert_true(v.is_suspect);
 }
 
-static void a_last_copy_expires_only_after_a_complete_backup(void **state)
+TEST(a_last_copy_expires_only_after_a_complete_backup)
 {
     const struct dc_prune_policy k = {.rules.last = 1, .last_copy_ttl_s = (int64_t)2 * DAY};
 
-    (void)state;
     check_row(&k, "AB.", "AB");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .last_copy_ttl_s = 1}, "AB.", "B");
     check_row(&k, "AB.C.", "C");
@@ -439,48 +424,24 @@ static void a_last_copy_expires_only_after_a_complete_backup(void **state)
     check_row(&k, "A<B.<C.<", "C");
 }
 
-static void a_wrong_clock_in_an_earlier_backup_expires_nothing(void **state)
+TEST(a_wrong_clock_in_an_earlier_backup_expires_nothing)
 {
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("AB");
 
-    (void)state;
     c.backups[0].time_s = INT32_MAX;
     assert_false(dc_backup_is_outlived(&c, &c.backups[1], DAY));
 }
 
-static void a_last_copy_with_a_long_name_can_be_forgotten(void **state)
+TEST(a_last_copy_with_a_long_name_can_be_forgotten)
 {
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("AB");
     char name[254] = "", path[2 * sizeof name];
     const char *forgotten = path;
     const struct dc_prune_policy k = {.rules.last = 1, .volumes_to_forget = {&forgotten, 1}};
 
-    (void)state;
     c.backups->name = memset(name, 'a', sizeof name - 1);
     assert_int_equal(json_array_append_new(c.backups->volumes, json_string(name)), 0);
     (void)snprintf(path, sizeof path, "%s/%s", name, name);
     assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
     assert_null(c.backups->keep_reason);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(owners_and_prune_agree),
-        cmocka_unit_test(people_can_let_more_go),
-        cmocka_unit_test(a_selected_backup_is_deleted_unless_it_is_protected),
-        cmocka_unit_test(what_replaces_an_expired_backup_is_verified_first),
-        cmocka_unit_test(only_the_owner_knows_what_is_written_or_read),
-        cmocka_unit_test(an_unfinished_backup_is_pruned_after_a_silent_day),
-        cmocka_unit_test(a_base_is_needed_until_its_dependants_are_gone),
-        cmocka_unit_test(the_first_backup_reports_why_it_is_kept),
-        cmocka_unit_test(a_failed_allocation_is_reported),
-        cmocka_unit_test(a_damaged_day_does_not_count),
-        cmocka_unit_test(a_verdict_that_is_not_understood_is_a_suspicion),
-        cmocka_unit_test(a_last_copy_expires_only_after_a_complete_backup),
-        cmocka_unit_test(a_wrong_clock_in_an_earlier_backup_expires_nothing),
-        cmocka_unit_test(a_last_copy_with_a_long_name_can_be_forgotten),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

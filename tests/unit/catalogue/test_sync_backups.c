@@ -7,6 +7,7 @@
 
 #include "chain/manifests_header.h"
 #include "decant/logging.h"
+#include "lib/test.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
 #include "rpc/msg.h"
@@ -284,20 +285,17 @@ static const struct bucket_row a_backup_that_remains_is_not_reported_as_deleted[
 
 #define TWO_BACKUPS "export Mon; export Tue"
 
+BUCKET_TEST(a_backup_is_deleted_only_if_a_good_one_replaces_it, TWO_BACKUPS, sync_backups);
+BUCKET_TEST(the_latest_test_restore_counts, TWO_BACKUPS "; known=Tue", sync_backups);
+BUCKET_TEST(a_newer_backup_stays_with_all_earlier_ones, TWO_BACKUPS "; export Wed; export Thu",
+            sync_backups);
+BUCKET_TEST(a_lesser_backup_replaces_no_better_one, TWO_BACKUPS, sync_backups);
+BUCKET_TEST(a_hold_lasts_until_it_is_released, TWO_BACKUPS, sync_backups);
+BUCKET_TEST(a_backup_that_remains_is_not_reported_as_deleted, "versions; " TWO_BACKUPS,
+            sync_backups);
+
 int main(void)
 {
-    static const struct bucket_table tables[] = {
-        BUCKET_TABLE(a_backup_is_deleted_only_if_a_good_one_replaces_it, TWO_BACKUPS,
-                     sync_backups),
-        BUCKET_TABLE(the_latest_test_restore_counts, TWO_BACKUPS "; known=Tue", sync_backups),
-        BUCKET_TABLE(a_newer_backup_stays_with_all_earlier_ones,
-                     TWO_BACKUPS "; export Wed; export Thu", sync_backups),
-        BUCKET_TABLE(a_lesser_backup_replaces_no_better_one, TWO_BACKUPS, sync_backups),
-        BUCKET_TABLE(a_hold_lasts_until_it_is_released, TWO_BACKUPS, sync_backups),
-        BUCKET_TABLE(a_backup_that_remains_is_not_reported_as_deleted, "versions; " TWO_BACKUPS,
-                     sync_backups),
-    };
-
     dc_log_set_threshold(DC_LOG_ERROR);
-    return bucket_run_tables(tables, DC_LEN(tables));
+    return t_run_tests(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Printing and parsing the index of a chain. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "chain/index.h"
+#include "lib/test.h"
 
 #define SUM   "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 #define FIRST "decant-chain 1\n"
@@ -63,9 +58,8 @@ static enum dc_err_kind parse_damaged(unsigned version, enum damage damage, size
 }
 
 /* Existing backups contain these texts, so later versions must keep reading them. */
-static void versions_1_and_2_keep_their_format(void **state)
+TEST(versions_1_and_2_keep_their_format)
 {
-    (void)state;
     for (unsigned version = 1; version <= 2; version++) {
         DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
         dc_autobuf struct dc_buf text = {0};
@@ -84,14 +78,13 @@ static void versions_1_and_2_keep_their_format(void **state)
 #define HEAD_3  "decant-chain 3\nblock-size 1048576 " SUM "\nobject 10 d.zst\n"
 #define SEAL_3  "end 57d24edcb379f15f2261a7630e87be2e308aa8703fab828e9135e4944d45e9ca\n"
 
-static void version_3_has_a_block_size_and_content_checksums(void **state)
+TEST(version_3_has_a_block_size_and_content_checksums)
 {
     static const char stored[] = HEAD_3 "0 0 10 " SUM " " CONTENT "\n" SEAL_3;
     DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
     dc_autobuf struct dc_buf text = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(parse(stored, &x), DC_OK);
     assert_int_equal(x.block_bytes, DC_MIB);
     assert_int_equal(x.content_key[31], 0xff);
@@ -100,13 +93,12 @@ static void version_3_has_a_block_size_and_content_checksums(void **state)
     assert_string_equal(text.data, stored);
 }
 
-static void unused_objects_are_left_out(void **state)
+TEST(unused_objects_are_left_out)
 {
     DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0}, again = {0};
     dc_autobuf struct dc_buf text = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(parse_damaged(2, NONE, 0, 0, &x), DC_OK);
     x.blocks[2] = (struct dc_chain_block){.off = 5000000000, .len = 7};
     assert_int_equal(dc_chain_index_write(&x, &text, &err), 0);
@@ -144,9 +136,8 @@ static bool is_noticed(unsigned version, enum damage damage, size_t at, size_t w
     return version == 1 && (differs_from(&x, 0, earlier[0]) || differs_from(&x, 1, earlier[1]));
 }
 
-static void missing_doubled_or_swapped_lines_are_detected(void **state)
+TEST(missing_doubled_or_swapped_lines_are_detected)
 {
-    (void)state;
     for (unsigned version = 1; version <= 2; version++) {
         assert_false(is_noticed(version, NONE, 0, 0));
         for (size_t at = 0; at < DC_LEN(lines); at++) {
@@ -161,7 +152,7 @@ static void missing_doubled_or_swapped_lines_are_detected(void **state)
     }
 }
 
-static void malformed_index_is_refused(void **state)
+TEST(malformed_index_is_refused)
 {
     static const struct {
         const char *text;
@@ -186,7 +177,6 @@ static void malformed_index_is_refused(void **state)
         {FIRST "object 10 ../../etc/passwd\n0 0 10 " SUM "\nend\n", DC_CORRUPT},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
 
@@ -209,24 +199,9 @@ static size_t count_taken(const char *line)
     return n;
 }
 
-static void blocks_and_objects_are_limited(void **state)
+TEST(blocks_and_objects_are_limited)
 {
-    (void)state;
     assert_int_equal(count_taken("0 0 10 " SUM "\n"), DC_CHAIN_BLOCKS_MAX);
     assert_int_equal(count_taken("object 1 a\n"), DC_CHAIN_OBJECTS_MAX - 1);
     assert_in_range(count_taken("a"), 1, 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(versions_1_and_2_keep_their_format),
-        cmocka_unit_test(version_3_has_a_block_size_and_content_checksums),
-        cmocka_unit_test(unused_objects_are_left_out),
-        cmocka_unit_test(missing_doubled_or_swapped_lines_are_detected),
-        cmocka_unit_test(malformed_index_is_refused),
-        cmocka_unit_test(blocks_and_objects_are_limited),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

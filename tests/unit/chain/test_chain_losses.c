@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Which snapshots and backups are degraded. The headers are spelled as 0.6.0 wrote them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "chain/losses.h"
+#include "lib/test.h"
 
 #define OMITTED "# Not in this backup: "
 #define LOSSY \
@@ -23,19 +18,18 @@ static void check_losses(unsigned losses, const char *expected, size_t row)
         fail_msg("row %zu: \"%s\" instead of \"%s\"", row, names, expected);
 }
 
-static void names_survive_a_round_trip(void **state)
+TEST(names_survive_a_round_trip)
 {
     const unsigned all = 2 * DC_LOSS_UNKNOWN - 1;
     char names[DC_LOSSES_TEXT];
 
-    (void)state;
     assert_int_equal(dc_losses_parse(dc_losses_format(~0u, names)), all);
     assert_int_equal(dc_losses_parse(" livefiles, Online,,FilesOmitted "),
                      DC_LOSS_LIVE_FILES | DC_LOSS_FILES_OMITTED);
     assert_int_equal(dc_losses_parse("Live,LiveFiles2,Hooks\nLiveFiles"), 0);
 }
 
-static void a_backup_is_judged_by_its_header_and_indications(void **state)
+TEST(a_backup_is_judged_by_its_header_and_indications)
 {
     static const struct {
         const char *manifests, *indications, *losses;
@@ -79,13 +73,12 @@ static void a_backup_is_judged_by_its_header_and_indications(void **state)
         {"---\n# Losses: none\n", "LiveFiles", "LiveFiles"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         check_losses(dc_losses_of_backup(rows[i].manifests, rows[i].indications),
                      rows[i].losses, i);
 }
 
-static void only_the_accepted_losses_do_not_count(void **state)
+TEST(only_the_accepted_losses_do_not_count)
 {
     static const struct {
         struct dc_copy_facts facts;
@@ -103,18 +96,6 @@ static void only_the_accepted_losses_do_not_count(void **state)
          ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         check_losses(dc_losses_judge(&rows[i].facts), rows[i].losses, i);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_survive_a_round_trip),
-        cmocka_unit_test(a_backup_is_judged_by_its_header_and_indications),
-        cmocka_unit_test(only_the_accepted_losses_do_not_count),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

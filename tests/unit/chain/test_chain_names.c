@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Where the objects of a chain are. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
-static void index_is_recognised_by_its_extension(void **state)
+TEST(index_is_recognised_by_its_extension)
 {
-    (void)state;
     assert_true(dc_chain_is_index("s3://b/a/disk.decant-chain"));
     assert_true(dc_chain_is_index("s3://b/a/disk.decant-chain#eu-west-1"));
     assert_true(dc_chain_is_index("#1/disk.decant-chain"));
@@ -23,7 +17,7 @@ static void index_is_recognised_by_its_extension(void **state)
     assert_false(dc_chain_is_index("disk"));
 }
 
-static void only_safe_references_are_accepted(void **state)
+TEST(only_safe_references_are_accepted)
 {
     static const char *const good[] = {"disk.zst", "../monday/a_B-1.changes"};
     static const char *const bad[] = {
@@ -31,7 +25,6 @@ static void only_safe_references_are_accepted(void **state)
         "../a/../b", "../a/", ".././disk",   "/etc/passwd", "a/b",
         "a?b",       "a%2F",  "https://h/a", "a b",         ".hidden"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(good); i++)
         assert_true(dc_chain_is_reference(good[i]));
     for (size_t i = 0; i < DC_LEN(bad); i++)
@@ -39,7 +32,7 @@ static void only_safe_references_are_accepted(void **state)
             fail_msg("%s", bad[i]);
 }
 
-static void references_resolve_relative_to_the_index(void **state)
+TEST(references_resolve_relative_to_the_index)
 {
     static const char *const rows[][3] = {
         {"s3://b/tue/d.decant-chain", "d.changes", "s3://b/tue/d.changes"},
@@ -58,7 +51,6 @@ static void references_resolve_relative_to_the_index(void **state)
         {"https://d.decant-chain", "d.zst", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         dc_autofree char *url = dc_chain_object_url(rows[i][0], rows[i][1], &err);
@@ -69,7 +61,7 @@ static void references_resolve_relative_to_the_index(void **state)
     }
 }
 
-static void object_version_goes_into_the_url(void **state)
+TEST(object_version_goes_into_the_url)
 {
     static const char *const rows[][3] = {
         {"s3://b/d.decant-chain", "v2", "s3://b/d.zst"},
@@ -80,7 +72,6 @@ static void object_version_goes_into_the_url(void **state)
         {"s3://b/d.decant-chain?versionId=oldest", NULL, "s3://b/d.zst?versionId=oldest"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         dc_autofree char *url =
@@ -94,7 +85,7 @@ static void object_version_goes_into_the_url(void **state)
                  dc_chain_is_version(""));
 }
 
-static void a_table_is_named_after_its_data(void **state)
+TEST(a_table_is_named_after_its_data)
 {
     static const struct {
         const char *data, *table;
@@ -106,7 +97,6 @@ static void a_table_is_named_after_its_data(void **state)
                 {"disk.age", NULL, 0},
                 {"../../disk.zst", NULL, 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char *table = dc_chain_table_reference(rows[i].data, &(struct dc_err){0});
 
@@ -114,17 +104,4 @@ static void a_table_is_named_after_its_data(void **state)
         assert_int_equal(dc_chain_volume_length(rows[i].data), rows[i].volume_len);
         free(table);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(index_is_recognised_by_its_extension),
-        cmocka_unit_test(only_safe_references_are_accepted),
-        cmocka_unit_test(references_resolve_relative_to_the_index),
-        cmocka_unit_test(object_version_goes_into_the_url),
-        cmocka_unit_test(a_table_is_named_after_its_data),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Writing and reading the table of a backup's files. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <zstd.h>
 
-#include <cmocka.h>
-
 #include "chain/table_reader.h"
 #include "chain/table_writer.h"
+#include "lib/test.h"
 
 #define SUM "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 
@@ -140,7 +135,7 @@ static enum dc_err_kind read_table(struct input in, uint32_t *ret_entries)
     return err.kind;
 }
 
-static void a_table_reads_back_in_fragments_of_any_size(void **state)
+TEST(a_table_reads_back_in_fragments_of_any_size)
 {
     static const size_t fragments[] = {1, 7, 4096, SIZE_MAX};
     struct dc_table_head written, head;
@@ -148,7 +143,6 @@ static void a_table_reads_back_in_fragments_of_any_size(void **state)
     struct dc_err err = {0};
     uint32_t n;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(fragments); i++) {
         assert_int_equal(read_table((struct input){t.data, t.len, fragments[i]}, &n), DC_OK);
         assert_int_equal(n, 9000);
@@ -163,7 +157,7 @@ static void a_table_reads_back_in_fragments_of_any_size(void **state)
     assert_memory_equal(&r->directory, &record.directory, sizeof r->directory);
 }
 
-static void the_directory_locates_each_page(void **state)
+TEST(the_directory_locates_each_page)
 {
     struct dc_table_head h;
     dc_autobuf struct dc_buf t = write_table((struct table_spec){.entries = 9000}, &h);
@@ -175,7 +169,6 @@ static void the_directory_locates_each_page(void **state)
         ZSTD_decompress(lines, sizeof lines, directory, h.sections[DC_TABLE_PAGES].len);
     unsigned pages = 0;
 
-    (void)state;
     assert_false(ZSTD_isError(len));
     for (const char *at = lines; at < lines + len; at += DC_SHA256_HEX - 1, pages++) {
         const char *path = at, *entry = page;
@@ -198,13 +191,12 @@ static void the_directory_locates_each_page(void **state)
     assert_true(pages > 3);
 }
 
-static void any_changed_missing_or_added_byte_is_found(void **state)
+TEST(any_changed_missing_or_added_byte_is_found)
 {
     struct dc_table_head head;
     dc_autobuf struct dc_buf t = write_table((struct table_spec){.entries = 20}, &head);
     uint32_t n;
 
-    (void)state;
     for (size_t i = 0; i < t.len; i++) {
         assert_int_equal(read_table((struct input){t.data, i, SIZE_MAX}, &n), DC_CORRUPT);
         t.data[i] ^= 0x10;
@@ -216,14 +208,13 @@ static void any_changed_missing_or_added_byte_is_found(void **state)
     assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_UNSUPPORTED);
 }
 
-static void repeated_and_missing_entries_are_damage(void **state)
+TEST(repeated_and_missing_entries_are_damage)
 {
     static const struct table_spec specs[] = {{.entries = 5, .repeated = 3},
                                               {.entries = 5, .missing = 1}};
     struct dc_table_head head;
     uint32_t n;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(specs); i++) {
         dc_autobuf struct dc_buf t = write_table(specs[i], &head);
 
@@ -231,41 +222,26 @@ static void repeated_and_missing_entries_are_damage(void **state)
     }
 }
 
-static void a_table_with_too_many_files_keeps_its_record(void **state)
+TEST(a_table_with_too_many_files_keeps_its_record)
 {
     struct dc_table_head head;
     dc_autobuf struct dc_buf t =
         write_table((struct table_spec){.entries = 9000, .max_bytes = 50000}, &head);
     uint32_t n;
 
-    (void)state;
     assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_OK);
     assert_int_equal(n, 0);
     assert_int_equal(head.sections[DC_TABLE_PAGES].len, 0);
 }
 
-static void paths_are_ordered_like_a_walk(void **state)
+TEST(paths_are_ordered_like_a_walk)
 {
     static const char *const paths[] = {"", "a", "a/b", "a/b/c", "a/b c", "a b", "a.b", "\xff"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(paths); i++)
         for (size_t k = 0; k < DC_LEN(paths); k++) {
             const int order = dc_table_compare_paths(paths[i], paths[k]);
 
             assert_true(i < k ? order < 0 : i > k ? order > 0 : order == 0);
         }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_table_reads_back_in_fragments_of_any_size),
-        cmocka_unit_test(the_directory_locates_each_page),
-        cmocka_unit_test(any_changed_missing_or_added_byte_is_found),
-        cmocka_unit_test(repeated_and_missing_entries_are_damage),
-        cmocka_unit_test(a_table_with_too_many_files_keeps_its_record),
-        cmocka_unit_test(paths_are_ordered_like_a_walk)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

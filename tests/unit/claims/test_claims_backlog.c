@@ -3,13 +3,7 @@
  * unit/claims/test_claims_backlog.c - the cleanup of bound PVCs is deferred until others are
  * bound, but only for a limited time.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "observe/backlog.h"
 
 #define NOW_MS  100000u
@@ -24,12 +18,11 @@ static void note_claims(struct dc_backlog *backlog, struct dc_backlog_claim *cla
         dc_backlog_update(backlog, &claims[i], &report, now_ms);
 }
 
-static void a_few_pvcs_do_not_defer_any_cleanup(void **state)
+TEST(a_few_pvcs_do_not_defer_any_cleanup)
 {
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
     struct dc_backlog backlog = {0};
 
-    (void)state;
     note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD - 1, DC_PHASE_Provisioning, NOW_MS);
     note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD - 1, DC_PHASE_Rebinding, NOW_MS);
     assert_int_equal(dc_backlog_defer(&backlog, &bound, NOW_MS), 0);
@@ -40,13 +33,12 @@ static void a_few_pvcs_do_not_defer_any_cleanup(void **state)
 }
 
 /* They wait for a source, a user or a driver. */
-static void pvcs_that_wait_for_the_cluster_do_not_defer_cleanup(void **state)
+TEST(pvcs_that_wait_for_the_cluster_do_not_defer_cleanup)
 {
     const struct dc_report stuck = {.phase = DC_PHASE_Provisioning, .event = DC_EVENT_WARNING};
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0};
     struct dc_backlog backlog = {0};
 
-    (void)state;
     note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Filling, NOW_MS);
     for (unsigned i = 0; i < DC_BACKLOG_THRESHOLD; i++)
         dc_backlog_update(&backlog, &claims[i], &stuck, NOW_MS);
@@ -58,13 +50,12 @@ static void pvcs_that_wait_for_the_cluster_do_not_defer_cleanup(void **state)
     assert_false(dc_backlog_is_active(&backlog, OVER_MS));
 }
 
-static void deferred_cleanups_run_in_order_after_the_burst(void **state)
+TEST(deferred_cleanups_run_in_order_after_the_burst)
 {
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0},
                             bound[DC_BACKLOG_THRESHOLD + 1] = {0};
     struct dc_backlog backlog = {0};
 
-    (void)state;
     note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, NOW_MS);
     for (unsigned i = 0; i <= DC_BACKLOG_THRESHOLD; i++)
         assert_int_equal(dc_backlog_defer(&backlog, &bound[i], NOW_MS),
@@ -84,13 +75,12 @@ static void deferred_cleanups_run_in_order_after_the_burst(void **state)
     assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[DC_BACKLOG_THRESHOLD]);
 }
 
-static void an_endless_burst_defers_cleanup_for_a_limited_time(void **state)
+TEST(an_endless_burst_defers_cleanup_for_a_limited_time)
 {
     const uint64_t end_ms = NOW_MS + DC_BACKLOG_MAX_DELAY_MS;
     struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
     struct dc_backlog backlog = {0};
 
-    (void)state;
     note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, NOW_MS);
     assert_true(dc_backlog_defer(&backlog, &bound, NOW_MS) > 0);
     note_claims(&backlog, claims, 1, DC_PHASE_Rebinding, end_ms - 1);
@@ -99,16 +89,4 @@ static void an_endless_burst_defers_cleanup_for_a_limited_time(void **state)
     assert_int_equal(dc_backlog_defer(&backlog, &bound, end_ms), 0);
     dc_backlog_forget(&backlog, &bound);
     assert_null(dc_backlog_take(&backlog, end_ms + DC_BACKLOG_PAUSE_MS));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_few_pvcs_do_not_defer_any_cleanup),
-        cmocka_unit_test(pvcs_that_wait_for_the_cluster_do_not_defer_cleanup),
-        cmocka_unit_test(deferred_cleanups_run_in_order_after_the_burst),
-        cmocka_unit_test(an_endless_burst_defers_cleanup_for_a_limited_time),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,13 +3,7 @@
  * test_claims_burst.c - PVCs that are created together wait for each other, but only for a
  * limited time.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "observe/backlog.h"
 
 #define NOW_MS  100000u
@@ -21,12 +15,11 @@ static void note_claims(struct dc_burst *burst, unsigned n, uint64_t now_ms)
         dc_burst_add_arrival(burst, now_ms);
 }
 
-static void occasional_pvcs_are_not_a_burst(void **state)
+TEST(occasional_pvcs_are_not_a_burst)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0;
 
-    (void)state;
     assert_false(dc_burst_must_wait(&burst, NOW_MS, MOST_MS, &since));
     note_claims(&burst, 3, NOW_MS);
     assert_false(dc_burst_must_wait(&burst, NOW_MS, MOST_MS, &since));
@@ -37,24 +30,22 @@ static void occasional_pvcs_are_not_a_burst(void **state)
     assert_int_equal(since, 0);
 }
 
-static void pvcs_wait_until_a_burst_pauses(void **state)
+TEST(pvcs_wait_until_a_burst_pauses)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0;
 
-    (void)state;
     note_claims(&burst, 100, NOW_MS);
     assert_true(dc_burst_must_wait(&burst, NOW_MS + 1, MOST_MS, &since));
     assert_true(dc_burst_must_wait(&burst, NOW_MS + DC_BURST_PAUSE_MS - 1, MOST_MS, &since));
     assert_false(dc_burst_must_wait(&burst, NOW_MS + DC_BURST_PAUSE_MS, MOST_MS, &since));
 }
 
-static void an_endless_burst_delays_a_pvc_for_a_limited_time(void **state)
+TEST(an_endless_burst_delays_a_pvc_for_a_limited_time)
 {
     struct dc_burst burst = {0};
     uint64_t since = 0, now = NOW_MS, waited = 0;
 
-    (void)state;
     note_claims(&burst, 100, now);
     while (dc_burst_must_wait(&burst, now, MOST_MS, &since) && waited < 1000) {
         waited++;
@@ -62,15 +53,4 @@ static void an_endless_burst_delays_a_pvc_for_a_limited_time(void **state)
         dc_burst_add_arrival(&burst, now);
     }
     assert_in_range(waited, 2, 200);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(occasional_pvcs_are_not_a_burst),
-        cmocka_unit_test(pvcs_wait_until_a_burst_pauses),
-        cmocka_unit_test(an_endless_burst_delays_a_pvc_for_a_limited_time),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_calls.c - calls to all agents are spread over time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "shared/agent_client/agent_calls.h"
 
-static void calls_to_many_agents_are_spread_over_time(void **state)
+TEST(calls_to_many_agents_are_spread_over_time)
 {
     static uint64_t turns_ms[5000];
     struct dc_view view = {.now_ms = 1000};
@@ -19,7 +13,6 @@ static void calls_to_many_agents_are_spread_over_time(void **state)
     struct dc_err err = {0};
     unsigned at_once = 0;
 
-    (void)state;
     assert_int_equal(dc_agents_new(NULL, &(struct dc_rpc_tls){0}, &agents, &err), 0);
     for (size_t i = 0; i < DC_LEN(turns_ms); i++) {
         out.wake_ms = 0;
@@ -36,12 +29,4 @@ static void calls_to_many_agents_are_spread_over_time(void **state)
     assert_true(dc_agents_acquire_call_slot(agents, &view, &turns_ms[4999], &out));
     assert_int_equal(turns_ms[4999], 0);
     dc_agents_free(agents);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(calls_to_many_agents_are_spread_over_time)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_choose_node.c - which of three nodes is chosen for a volume. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "observe/observe.h"
 #include "observe/placement.h"
@@ -138,21 +133,19 @@ static void choose(const struct row *r)
     view_end(view);
 }
 
-static void each_requirement_selects_the_expected_node(void **state)
+TEST(each_requirement_selects_the_expected_node)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         choose(&rows[i]);
 }
 
 /* Each PVC has its own stable order of nodes. */
-static void pvcs_are_spread_evenly_and_keep_their_node(void **state)
+TEST(pvcs_are_spread_evenly_and_keep_their_node)
 {
     struct dc_view *view = view_begin();
     const struct row anything = {0};
     unsigned count[3] = {0};
 
-    (void)state;
     fill_up(&anything, view);
     for (int i = 0; i < 300; i++) {
         char uid[16];
@@ -166,13 +159,4 @@ static void pvcs_are_spread_evenly_and_keep_their_node(void **state)
     for (size_t i = 0; i < DC_LEN(count); i++)
         assert_in_range(count[i], 60, 140);
     view_end(view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_requirement_selects_the_expected_node),
-        cmocka_unit_test(pvcs_are_spread_evenly_and_keep_their_node)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

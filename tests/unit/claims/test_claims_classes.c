@@ -3,14 +3,9 @@
  * unit/claims/test_claims_classes.c - what is read from a StorageClass, and what temporary PVCs
  * and pods get from it.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/json.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/new_claim.h"
@@ -53,7 +48,7 @@ static const json_t *put_class(const char *provisioner, const char *notes,
     return dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, "own");
 }
 
-static void per_namespace_storage_classes_are_recognised(void **state)
+TEST_WITH(per_namespace_storage_classes_are_recognised, begin, end)
 {
     static const struct {
         const char *name;
@@ -79,7 +74,6 @@ static void per_namespace_storage_classes_are_recognised(void **state)
          "'subDir':'${pvc.metadata.namespace}'", false, false, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const json_t *class = put_class("csi.example", rows[i].notes, rows[i].parameters);
 
@@ -99,9 +93,8 @@ static const json_t *put_volume(const char *notes, const char *attributes)
     return dc_view_get(view, DC_KUBE_PV, NULL, "pv");
 }
 
-static void ceph_parameters_decide_about_clones_and_zeroed_volumes(void **state)
+TEST_WITH(ceph_parameters_decide_about_clones_and_zeroed_volumes, begin, end)
 {
-    (void)state;
     assert_true(dc_class_clones_volumes(view, put_class(RBD, "", "")));
     assert_false(dc_class_clones_volumes(
         view, put_class(RBD, "'" DC_ANNOTATION_CLONE_STRATEGY "':'snapshot'", "")));
@@ -116,7 +109,7 @@ static void ceph_parameters_decide_about_clones_and_zeroed_volumes(void **state)
 }
 
 /* An administrator or the StorageClass requests them. Keys that identify a PVC are refused. */
-static void only_requested_labels_and_annotations_are_copied_to_temporary_pvcs(void **state)
+TEST_WITH(only_requested_labels_and_annotations_are_copied_to_temporary_pvcs, begin, end)
 {
     /* NOLINTBEGIN(bugprone-suspicious-missing-comma): names that are made of two literals */
     static const char *const refused[] = {
@@ -130,7 +123,6 @@ static void only_requested_labels_and_annotations_are_copied_to_temporary_pvcs(v
                   "annotations", "team", "blue", "path", "a", "pat", "b");
     struct dc_err err = {0};
 
-    (void)state;
     view->config = &config;
     put_class("csi.example", "", "'pathPattern':'${.PVC.annotations.path}/${.PVC.name}'");
     dc_create_claim(view, user,
@@ -148,13 +140,12 @@ static void only_requested_labels_and_annotations_are_copied_to_temporary_pvcs(v
     }
 }
 
-static void a_temporary_pvc_gets_the_volume_type_annotation(void **state)
+TEST_WITH(a_temporary_pvc_gets_the_volume_type_annotation, begin, end)
 {
     static const struct dc_runtime_config config = {0};
     dc_autojson json_t *user =
         json_pack("{s{s{ss}}}", "metadata", "annotations", "volumeType", "local");
 
-    (void)state;
     view->config = &config;
     put_class("rancher.io/local-path", "", "");
     dc_create_claim(view, user,
@@ -186,7 +177,7 @@ static void put_quota(const char *spec)
     TEN_MIB ",'scopeSelector':{'matchExpressions':[{'scopeName':'VolumeAttributesClass','" \
             "operator':" term "}]}"
 
-static void a_quota_applies_only_within_its_scopes(void **state)
+TEST_WITH(a_quota_applies_only_within_its_scopes, begin, end)
 {
     /* The largest PV for the gold PVC, in MiB. 0: the quota does not apply. */
     static const struct {
@@ -203,7 +194,6 @@ static void a_quota_applies_only_within_its_scopes(void **state)
         {SCOPED("'DoesNotExist'"), 0},
     };
 
-    (void)state;
     put_claim("plain", "own", "");
     put_claim("silver", "own", "silver");
     const json_t *gold = put_claim("gold", "own", "gold");
@@ -217,11 +207,10 @@ static void a_quota_applies_only_within_its_scopes(void **state)
     }
 }
 
-static void the_quota_of_the_real_class_applies_behind_a_front_class(void **state)
+TEST_WITH(the_quota_of_the_real_class_applies_behind_a_front_class, begin, end)
 {
     struct dc_err err = {0};
 
-    (void)state;
     view_put_text(view, DC_KUBE_STORAGECLASS,
                   "{'metadata':{'name':'own-decant'},'provisioner':'" DC_PREFIX "front',"
                   "'parameters':{'storageClassName':'own'}}");
@@ -246,9 +235,8 @@ static const json_t *create_worker(void)
     return json_object_get(out.requests[out.n_requests - 1].body, "spec");
 }
 
-static void a_worker_pod_gets_the_configured_affinity_and_tolerations(void **state)
+TEST_WITH(a_worker_pod_gets_the_configured_affinity_and_tolerations, begin, end)
 {
-    (void)state;
     view_put_text(view, DC_KUBE_NODE, "{'metadata':{'name':'bare'}}");
     view_put_text(
         view, DC_KUBE_NODE,
@@ -291,9 +279,8 @@ static bool tolerates_cordon(const json_t *spec)
                         "node.kubernetes.io/unschedulable") != NULL;
 }
 
-static void worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **state)
+TEST_WITH(worker_tolerates_a_cordon_if_its_volume_is_nowhere_else, begin, end)
 {
-    (void)state;
     view_put_text(
         view, DC_KUBE_PVC,
         "{'metadata':{'namespace':'hidden','name':'source'},'spec':{'volumeName':'pv'}}");
@@ -314,7 +301,7 @@ static void worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **state
     assert_true(tolerates_cordon(create_worker()));
 }
 
-static void short_host_names_of_sources_are_recognised(void **state)
+TEST(short_host_names_of_sources_are_recognised)
 {
     static const struct {
         const char *kind, *url;
@@ -333,7 +320,6 @@ static void short_host_names_of_sources_are_recognised(void **state)
     };
     static const struct dc_opt_list all = {{"*"}, 1};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *import = json_pack("{ss s{s{ss}}}", "kind", "Import", "spec",
                                                rows[i].kind, "url", rows[i].url);
@@ -346,28 +332,4 @@ static void short_host_names_of_sources_are_recognised(void **state)
                             rows[i].is_service ? "shop" : "");
         assert_int_equal(dc_cache_is_shared(import, &all), !rows[i].is_service);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(per_namespace_storage_classes_are_recognised, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(ceph_parameters_decide_about_clones_and_zeroed_volumes,
-                                        begin, end),
-        cmocka_unit_test_setup_teardown(
-            only_requested_labels_and_annotations_are_copied_to_temporary_pvcs, begin, end),
-        cmocka_unit_test_setup_teardown(a_temporary_pvc_gets_the_volume_type_annotation, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(a_quota_applies_only_within_its_scopes, begin, end),
-        cmocka_unit_test_setup_teardown(
-            the_quota_of_the_real_class_applies_behind_a_front_class, begin, end),
-        cmocka_unit_test_setup_teardown(
-            a_worker_pod_gets_the_configured_affinity_and_tolerations, begin, end),
-        cmocka_unit_test_setup_teardown(worker_tolerates_a_cordon_if_its_volume_is_nowhere_else,
-                                        begin, end),
-        cmocka_unit_test(short_host_names_of_sources_are_recognised),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

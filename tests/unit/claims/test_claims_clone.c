@@ -3,16 +3,11 @@
  * unit/claims/test_claims_clone.c - ReferenceGrants, and the objects that share a snapshot
  * between namespaces.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "observe/clone.h"
 #include "observe/clone_grants.h"
@@ -43,7 +38,7 @@ static json_t *parse(const char *text)
 #define TO_SNAP    "'group':'snapshot.storage.k8s.io','kind':'VolumeSnapshot'"
 
 /* The namespace `mine` clones the PVC golden from `theirs`. */
-static void a_reference_grant_must_match_both_namespaces_and_the_source(void **state)
+TEST(a_reference_grant_must_match_both_namespaces_and_the_source)
 {
     static const struct {
         const char *name;
@@ -79,7 +74,6 @@ static void a_reference_grant_must_match_both_namespaces_and_the_source(void **s
         {"nothing is granted", CLAIMS("mine"), "", "theirs", false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_clone_access wish = {"mine", "copy", "theirs", "golden",
                                              rows[i].snapshot};
@@ -127,11 +121,10 @@ static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
 }
 
 /* The driver creates this content for Decant alone. */
-static void a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content(void **state)
+TEST(a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content)
 {
     json_t *snapshot = NULL, *content = NULL;
 
-    (void)state;
     make(false, &snapshot, &content);
     assert_string_equal(dc_json_str(snapshot, "metadata.namespace"), "hidden");
     assert_string_equal(dc_json_str(snapshot, "spec.volumeSnapshotClassName"), "fast");
@@ -152,11 +145,10 @@ static void a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content(void **sta
     json_decref(content);
 }
 
-static void a_temporary_copy_of_a_users_snapshot_retains_its_data(void **state)
+TEST(a_temporary_copy_of_a_users_snapshot_retains_its_data)
 {
     json_t *snapshot = NULL, *content = NULL;
 
-    (void)state;
     make(true, &snapshot, &content);
     assert_string_equal(dc_json_str(snapshot, "spec.source.volumeSnapshotContentName"),
                         "decant-clone-u-1");
@@ -171,12 +163,11 @@ static void a_temporary_copy_of_a_users_snapshot_retains_its_data(void **state)
 }
 
 /* So a Clone whose source is replaced gets a new snapshot. */
-static void the_snapshot_name_depends_on_the_source_uid(void **state)
+TEST(the_snapshot_name_depends_on_the_source_uid)
 {
     const char *uid = "3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b";
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
 
-    (void)state;
     assert_string_equal(dc_shared_snapshot_name(uid, "77aa0000-1111", name),
                         "clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b-77aa");
     assert_true(dc_snapshot_name_matches_source(name, "77aa0000-1111"));
@@ -186,13 +177,12 @@ static void the_snapshot_name_depends_on_the_source_uid(void **state)
     assert_false(dc_snapshot_name_matches_source("", "77aa0000-1111"));
 }
 
-static void a_shared_snapshot_lists_the_pvcs_that_use_it(void **state)
+TEST(a_shared_snapshot_lists_the_pvcs_that_use_it)
 {
     json_t *snapshot = NULL, *content = NULL;
     const char *at = NULL, *name;
     char uid[DC_UID_SIZE];
 
-    (void)state;
     make(false, &snapshot, &content);
     assert_true(dc_shared_snapshot_is_ours(snapshot, "hidden", &name));
     assert_string_equal(name, "clone-u-1");
@@ -211,7 +201,7 @@ static void a_shared_snapshot_lists_the_pvcs_that_use_it(void **state)
 }
 
 /* It differs from an ordinary PVC only in its label and its source. */
-static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
+TEST(the_pvc_that_a_copy_reads_is_recognised_as_ours)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
                                        NULL,     "node-1", false,       true,  7};
@@ -219,7 +209,6 @@ static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
     json_t *claim = NULL;
     const char *uid;
 
-    (void)state;
     assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
@@ -247,7 +236,7 @@ static void the_pvc_that_a_copy_reads_is_recognised_as_ours(void **state)
     json_decref(claim);
 }
 
-static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
+TEST_WITH(a_duplicate_pv_cannot_delete_the_original_volume, observe_setup, observe_teardown)
 {
     dc_autojson json_t *origin = parse(
         "{'metadata':{'name':'v','annotations':{'pv.kubernetes.io/"
@@ -296,7 +285,7 @@ static void a_duplicate_pv_cannot_delete_the_original_volume(void **state)
 }
 
 /* Such names would be expanded with the temporary PVC or snapshot instead of the user's. */
-static void secret_names_that_depend_on_the_pvc_are_detected(void **state)
+TEST(secret_names_that_depend_on_the_pvc_are_detected)
 {
     static const struct {
         const char *parameters, *claim;
@@ -316,7 +305,6 @@ static void secret_names_that_depend_on_the_pvc_are_detected(void **state)
          true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[320], found[128];
 
@@ -341,7 +329,7 @@ static json_t *cache_pod(const char *text)
     return pod;
 }
 
-static void a_cached_pod_keeps_only_its_pvcs_and_state(void **state)
+TEST(a_cached_pod_keeps_only_its_pvcs_and_state)
 {
     static const struct {
         const char *node, *phase;
@@ -349,7 +337,6 @@ static void a_cached_pod_keeps_only_its_pvcs_and_state(void **state)
     } rows[] = {{"n", "Running", true},    {"n", "Pending", true}, {"", "Pending", false},
                 {"n", "Succeeded", false}, {"n", "Failed", false}, {"n", "Unknown", true}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[640];
         size_t at = 0;
@@ -371,7 +358,7 @@ static void a_cached_pod_keeps_only_its_pvcs_and_state(void **state)
     }
 }
 
-static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
+TEST(a_pod_counts_as_a_writer_unless_its_pvc_is_read_only)
 {
     static const struct {
         const char *name;
@@ -390,7 +377,6 @@ static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
          false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[640];
 
@@ -406,12 +392,11 @@ static void a_pod_counts_as_a_writer_unless_its_pvc_is_read_only(void **state)
 }
 
 /* The cache does not store the names of that many PVCs. */
-static void pods_with_very_many_pvcs_are_handled(void **state)
+TEST(pods_with_very_many_pvcs_are_handled)
 {
     struct dc_view *view = view_begin();
     json_t *pod = parse("{'metadata':{'name':'web','namespace':'ns'},'spec':{'nodeName':'n'}}");
 
-    (void)state;
     for (int i = 0; i < 300; i++)
         dc_json_append(json_object_get(pod, "spec"), "volumes",
                        json_pack("{so s{}}", "name", json_sprintf("v%d", i), "ephemeral"));
@@ -420,23 +405,4 @@ static void pods_with_very_many_pvcs_are_handled(void **state)
     assert_string_equal(dc_name(dc_find_pod_using_claim(view, "ns", "web-v0", false)), "web");
     assert_null(dc_find_pod_using_claim(view, "other", "web-v0", false));
     view_end(view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_reference_grant_must_match_both_namespaces_and_the_source),
-        cmocka_unit_test(a_temporary_snapshot_of_a_pvc_is_deleted_with_its_content),
-        cmocka_unit_test(a_temporary_copy_of_a_users_snapshot_retains_its_data),
-        cmocka_unit_test(the_snapshot_name_depends_on_the_source_uid),
-        cmocka_unit_test(a_shared_snapshot_lists_the_pvcs_that_use_it),
-        cmocka_unit_test(the_pvc_that_a_copy_reads_is_recognised_as_ours),
-        cmocka_unit_test_setup_teardown(a_duplicate_pv_cannot_delete_the_original_volume,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test(secret_names_that_depend_on_the_pvc_are_detected),
-        cmocka_unit_test(a_cached_pod_keeps_only_its_pvcs_and_state),
-        cmocka_unit_test(a_pod_counts_as_a_writer_unless_its_pvc_is_read_only),
-        cmocka_unit_test(pods_with_very_many_pvcs_are_handled)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

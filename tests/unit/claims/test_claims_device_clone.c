@@ -3,6 +3,7 @@
 #include "shared/volumes/device_clone.h"
 
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"
@@ -49,7 +50,7 @@ static int teardown(void **state)
     return observe_teardown(state);
 }
 
-static void a_device_clone_is_created_and_awaited_step_by_step(void **state)
+TEST_WITH(a_device_clone_is_created_and_awaited_step_by_step, setup, teardown)
 {
     struct fixture *f = *state;
     char name[DC_DEVICE_CLONE_NAME_SIZE];
@@ -87,7 +88,7 @@ static void a_device_clone_is_created_and_awaited_step_by_step(void **state)
     assert_string_equal(dc_device_clone_choose(&f->spec, name), "source-u-1");
 }
 
-static void only_a_block_volume_needs_a_device_clone(void **state)
+TEST_WITH(only_a_block_volume_needs_a_device_clone, setup, teardown)
 {
     struct fixture *f = *state;
     json_t *csi = dc_json_at(f->volume, "spec.csi");
@@ -101,7 +102,7 @@ static void only_a_block_volume_needs_a_device_clone(void **state)
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_NONE);
 }
 
-static void a_device_clone_that_cannot_be_provisioned_is_given_up(void **state)
+TEST_WITH(a_device_clone_that_cannot_be_provisioned_is_given_up, setup, teardown)
 {
     struct fixture *f = *state;
 
@@ -118,16 +119,4 @@ static void a_device_clone_that_cannot_be_provisioned_is_given_up(void **state)
                 "{'metadata':{'namespace':'hidden','name':'f','uid':'f','resourceVersion':'1'},"
                 "'reason':'ProvisioningFailed','involvedObject':{'uid':'d-1'}}");
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_device_clone_is_created_and_awaited_step_by_step),
-        TEST(only_a_block_volume_needs_a_device_clone),
-        TEST(a_device_clone_that_cannot_be_provisioned_is_given_up)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

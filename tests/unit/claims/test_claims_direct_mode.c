@@ -3,6 +3,7 @@
  * unit/claims/test_claims_direct_mode.c - which drivers agents call directly, and how long a
  * rejection is remembered.
  */
+#include "lib/test.h"
 #include "observe/observation.h"
 
 #include "observe_fixture.h"
@@ -15,7 +16,8 @@ static const struct dc_agent_settings listed = {
     .direct_drivers = {.item = {"csi.example"}, .n = 1}};
 
 /* A known driver also needs an agent on the volume's node. */
-static void direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent(void **state)
+TEST_WITH(direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_agent_settings agents = listed;
@@ -35,7 +37,8 @@ static void direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent(void 
         dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "node-1", false));
 }
 
-static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void **state)
+TEST_WITH(a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observer observer = {.agents = &listed};
@@ -55,12 +58,12 @@ static void a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while(void 
 }
 
 /* Each StorageClass takes one slot. When all are in use, the oldest is reused. */
-static void the_oldest_rejection_is_forgotten_when_the_list_is_full(void **state)
+TEST_WITH(the_oldest_rejection_is_forgotten_when_the_list_is_full, observe_setup,
+          observe_teardown)
 {
     struct dc_refusals r = {0};
     char name[16];
 
-    (void)state;
     for (unsigned i = 0; i <= DC_REFUSALS_MAX; i++) {
         (void)snprintf(name, sizeof name, "driver-%u", i);
         dc_refusals_add(&r, name, LATER + i);
@@ -71,17 +74,4 @@ static void the_oldest_rejection_is_forgotten_when_the_list_is_full(void **state
         (void)snprintf(name, sizeof name, "driver-%u", i);
         assert_true(dc_refusals_has(&r, name, LATER));
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(direct_mode_needs_a_listed_driver_or_a_known_one_with_an_agent),
-        TEST(a_driver_that_rejected_the_agent_loses_direct_mode_for_a_while),
-        TEST(the_oldest_rejection_is_forgotten_when_the_list_is_full),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

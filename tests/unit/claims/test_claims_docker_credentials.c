@@ -3,23 +3,18 @@
  * unit/claims/test_claims_docker_credentials.c - which credentials of imagePullSecrets are used
  * for an image.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/secret_text.h"
+#include "lib/test.h"
 #include "shared/source_spec/credentials.h"
 
 #define LOGIN(user) "{'username':'" user "','password':'pw'}"
 
-static void a_pull_secret_yields_the_credentials_of_the_matching_registry(void **state)
+TEST(a_pull_secret_yields_the_credentials_of_the_matching_registry)
 {
     static const struct {
         const char *auths, *image;
@@ -55,7 +50,6 @@ static void a_pull_secret_yields_the_credentials_of_the_matching_registry(void *
         {"'r.example':", "r.example/x", NULL, ".dockerconfigjson is not JSON"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char config[512], url[128], *user = NULL, *password = NULL;
         struct dc_err err = {0};
@@ -72,12 +66,4 @@ static void a_pull_secret_yields_the_credentials_of_the_matching_registry(void *
         dc_secret_free(&user);
         dc_secret_free(&password);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pull_secret_yields_the_credentials_of_the_matching_registry)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_claims_duplicates.c - on which storage a second PV is created and deleted (I26). */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "runtime/storage/traits.h"
 #include "shared/volumes/clone_source_pvc.h"
@@ -39,7 +40,7 @@ static void create_and_remove(struct scene *s)
     scene_add(s, true, s->out.requests[0].verb == DC_KUBE_DELETE ? "deleted" : "kept");
 }
 
-static void only_duplicates_that_are_known_to_be_harmful_are_kept(void **state)
+TEST(only_duplicates_that_are_known_to_be_harmful_are_kept)
 {
     static const struct scene_case rows[] = {
         {"an untested driver", "", "refused deleted"},
@@ -57,11 +58,10 @@ static void only_duplicates_that_are_known_to_be_harmful_are_kept(void **state)
          "refused deleted"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), create_and_remove);
 }
 
-static void the_class_of_the_original_overrides_the_driver(void **state)
+TEST(the_class_of_the_original_overrides_the_driver)
 {
     static const struct scene_case rows[] = {
         {"the class forbids duplicates", DECLARED("false"), "refused kept"},
@@ -69,16 +69,5 @@ static void the_class_of_the_original_overrides_the_driver(void **state)
         {"an invalid annotation on Mayastor", MAYASTOR DECLARED("perhaps"), "refused kept"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), create_and_remove);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_duplicates_that_are_known_to_be_harmful_are_kept),
-        cmocka_unit_test(the_class_of_the_original_overrides_the_driver),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

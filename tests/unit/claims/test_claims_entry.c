@@ -2,28 +2,22 @@
 /*
  * claims/observe/entry.c: the memory of a PVC's entry, and its strings when allocations fail.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <malloc.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 #include "observe/entry.h"
 
 /* Thousands of PVCs may be waiting, as after a night without a provisioner. */
-static void an_entry_for_a_waiting_pvc_stays_small(void **state)
+TEST(an_entry_for_a_waiting_pvc_stays_small)
 {
     enum { MANY = 2000, MOST = 2048 };
     static struct dc_entry *all[MANY];
-    (void)state;
 
     size_t before = mallinfo2().uordblks;
     for (int i = 0; i < MANY; i++) {
@@ -42,10 +36,9 @@ static void an_entry_for_a_waiting_pvc_stays_small(void **state)
     assert_in_range(sizeof **all, 0, MOST - 152);
 }
 
-static void setting_a_text_never_leaves_the_old_value(void **state)
+TEST(setting_a_text_never_leaves_the_old_value)
 {
     char *text = NULL, many[2 * DC_TEXT_SIZE];
-    (void)state;
 
     assert_true(dc_text_set(&text, ""));
     assert_null(text);
@@ -81,10 +74,9 @@ static bool live(struct dc_entry *e, const json_t *source)
     return !e->probe.message;
 }
 
-static void a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt(void **state)
+TEST(a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt)
 {
     bool more = true;
-    (void)state;
 
     for (long nth = 0; more; nth++) {
         dc_autojson json_t *source = json_pack("{s{ss}}", "metadata", "uid", "s-1");
@@ -99,11 +91,10 @@ static void a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt(void 
 }
 
 /* The count determines the backoff before the next attempt. */
-static void consecutive_attempts_without_progress_are_counted(void **state)
+TEST(consecutive_attempts_without_progress_are_counted)
 {
     struct dc_fill_findings f = {0};
 
-    (void)state;
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 1), 0);
     /* Another controller's attempt is retried at once. */
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 2), 0);
@@ -125,16 +116,4 @@ static void consecutive_attempts_without_progress_are_counted(void **state)
     dc_fill_reset_for_retry(&f, "q", 1); /* Another volume. */
     assert_int_equal(dc_fill_count_fruitless_tries(&f, "q", 1), 0);
     dc_fill_forget(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(consecutive_attempts_without_progress_are_counted),
-        cmocka_unit_test(an_entry_for_a_waiting_pvc_stays_small),
-        cmocka_unit_test(setting_a_text_never_leaves_the_old_value),
-        cmocka_unit_test(a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_claims_evidence.c - the facts on which a PV is written, handed over or deleted. */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include "claims/apply/apply.h"
 #include "claims/apply/temporary_pvc.h"
@@ -117,6 +118,8 @@ static const struct scene_case the_api_server_confirms_the_cache_before_a_rebind
      CLONE_OF("VolumeSnapshot") "grant.kind=ReferenceGrant live=grant=null", WAITS},
 };
 
+SCENE_TEST(the_api_server_confirms_the_cache_before_a_rebind, REBIND, check_before_rebind);
+
 /* --- Proxy PVCs --- */
 
 static void inspect_proxy(struct scene *s)
@@ -183,6 +186,8 @@ static const struct scene_case a_proxys_volume_is_ours_only_on_evidence[] = {
      "wanted new-pv may_share_storage"},
 };
 
+SCENE_TEST(a_proxys_volume_is_ours_only_on_evidence, PROXY, inspect_proxy);
+
 /* --- Static PVs --- */
 
 static void find_static_volume(struct scene *s)
@@ -218,6 +223,8 @@ static const struct scene_case only_an_offered_static_volume_is_overwritten[] = 
      OF_LAST_ATTEMPT "pv.spec.persistentVolumeReclaimPolicy=Delete", ""},
 };
 
+SCENE_TEST(only_an_offered_static_volume_is_overwritten, STATIC, find_static_volume);
+
 static void check_reusable(struct scene *s)
 {
     scene_add(s, dc_static_volume_is_reusable(scene_get(s, "pv")), "reusable");
@@ -228,15 +235,4 @@ static const struct scene_case a_static_volume_is_not_reused_during_its_deletion
     {"it is being deleted", "pv" DELETING, ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(the_api_server_confirms_the_cache_before_a_rebind, REBIND,
-                    check_before_rebind),
-        SCENE_TABLE(a_proxys_volume_is_ours_only_on_evidence, PROXY, inspect_proxy),
-        SCENE_TABLE(only_an_offered_static_volume_is_overwritten, STATIC, find_static_volume),
-        SCENE_TABLE(a_static_volume_is_not_reused_during_its_deletion, STATIC, check_reusable),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_static_volume_is_not_reused_during_its_deletion, STATIC, check_reusable);

@@ -4,6 +4,7 @@
  * command enables them elsewhere.
  */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -74,6 +75,8 @@ static const struct scene_case only_tested_drivers_get_fast_paths[] = {
     {"an in-tree vSphere disk", WITHOUT_CSI("vsphereVolume", "none"), "worker harmful"},
 };
 
+SCENE_TEST(only_tested_drivers_get_fast_paths, BASE, add_routes);
+
 static const struct scene_case each_declaration_enables_one_fast_path[] = {
     {"direct mode on the class", DIRECT("class", "true"), "direct"},
     {"direct mode on the CSIDriver", DIRECT("csi", "true"), "direct"},
@@ -100,6 +103,8 @@ static const struct scene_case each_declaration_enables_one_fast_path[] = {
      "worker"},
 };
 
+SCENE_TEST(each_declaration_enables_one_fast_path, BASE, add_routes);
+
 static const struct scene_case the_class_of_another_driver_can_only_forbid[] = {
     {"its driver is tested", FOREIGN_CLASS, "worker"},
     {"its provisioner is tested", WITHOUT_CSI("azureDisk", "rancher.io/local-path"), "worker"},
@@ -116,6 +121,8 @@ static const struct scene_case the_class_of_another_driver_can_only_forbid[] = {
     {"a class without CSI", "listed=true " STATIC_CLASS, "worker"},
 };
 
+SCENE_TEST(the_class_of_another_driver_can_only_forbid, BASE, add_routes);
+
 static const struct scene_case an_established_route_stays_unless_it_is_unsafe[] = {
     {"an unknown driver", ESTABLISHED, "worker duplicate"},
     {"a driver whose source code was read", ESTABLISHED DRIVER("topolvm.io"),
@@ -126,6 +133,8 @@ static const struct scene_case an_established_route_stays_unless_it_is_unsafe[] 
      "worker harmful"},
     {"fill-mode", ESTABLISHED DRIVER("topolvm.io") MODE("worker"), "worker duplicate"},
 };
+
+SCENE_TEST(an_established_route_stays_unless_it_is_unsafe, BASE, add_routes);
 
 static void add_command(struct scene *s)
 {
@@ -143,7 +152,7 @@ static void add_command(struct scene *s)
     scene_add(s, true, "%s", advice.command);
 }
 
-#define TEST "kubectl decant doctor --storage-class class --record"
+#define CLASS_TEST "kubectl decant doctor --storage-class class --record"
 #define DECLARE(object) \
     "duplicate kubectl annotate --overwrite " object " " DC_ANNOTATION_SAFE_DUPLICATES "=true"
 #define TENANT_KEYS \
@@ -152,19 +161,19 @@ static void add_command(struct scene *s)
 #define SHARED       "class.parameters={'subDir':'${pvc.metadata.namespace}'} "
 
 static const struct scene_case one_command_enables_what_is_untested[] = {
-    {"an unknown driver", IN_NAMESPACE, "direct duplicate " TEST},
-    {"a class without volumes", "pv=null", "direct duplicate " TEST},
-    {"direct mode is unsafe", DIRECT("class", "false"), "duplicate " TEST},
-    {"direct mode is listed", "listed=true", "duplicate " TEST},
-    {"worker pods were chosen", MODE("worker"), "duplicate " TEST},
-    {"there are no agents", "noAgents=true", "duplicate " TEST},
-    {"there is no CSIDriver", "csi=null", "duplicate " TEST},
-    {"duplicates are harmful", MAYASTOR, "direct " TEST},
+    {"an unknown driver", IN_NAMESPACE, "direct duplicate " CLASS_TEST},
+    {"a class without volumes", "pv=null", "direct duplicate " CLASS_TEST},
+    {"direct mode is unsafe", DIRECT("class", "false"), "duplicate " CLASS_TEST},
+    {"direct mode is listed", "listed=true", "duplicate " CLASS_TEST},
+    {"worker pods were chosen", MODE("worker"), "duplicate " CLASS_TEST},
+    {"there are no agents", "noAgents=true", "duplicate " CLASS_TEST},
+    {"there is no CSIDriver", "csi=null", "duplicate " CLASS_TEST},
+    {"duplicates are harmful", MAYASTOR, "direct " CLASS_TEST},
     {"both are recorded", DIRECT("class", "true") DUPLICATES("class", "true"), ""},
     {"a tested driver", DRIVER("nfs.csi.k8s.io"), ""},
     {"a class with Secrets in each namespace", TENANT_KEYS IN_NAMESPACE,
-     "direct duplicate " TEST " --proof-namespace shop"},
-    {"no such namespace is known", TENANT_KEYS, "direct duplicate " TEST},
+     "direct duplicate " CLASS_TEST " --proof-namespace shop"},
+    {"no such namespace is known", TENANT_KEYS, "direct duplicate " CLASS_TEST},
     {"a PV without a class", "class=null", DECLARE("csidriver other")},
     {"the class of another driver", FOREIGN_CLASS, DECLARE("csidriver other")},
     {"only direct mode is untested there", "class=null " DUPLICATES("csi", "true"), ""},
@@ -176,15 +185,4 @@ static const struct scene_case one_command_enables_what_is_untested[] = {
     {"a type of PV that cannot be duplicated", WITHOUT_CSI("iscsi", "other"), ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_tested_drivers_get_fast_paths, BASE, add_routes),
-        SCENE_TABLE(each_declaration_enables_one_fast_path, BASE, add_routes),
-        SCENE_TABLE(the_class_of_another_driver_can_only_forbid, BASE, add_routes),
-        SCENE_TABLE(an_established_route_stays_unless_it_is_unsafe, BASE, add_routes),
-        SCENE_TABLE(one_command_enables_what_is_untested, BASE, add_command),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(one_command_enables_what_is_untested, BASE, add_command);

@@ -3,15 +3,9 @@
  * claims/apply/fill_status.c: an agent's status stream and its response to StartFill, which can
  * arrive in any order.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "claims/apply/fill_status.h"
+#include "lib/test.h"
 
 #define FILL "fill-1"
 
@@ -76,7 +70,7 @@ static void watch_fills(struct dc_claims *c, struct dc_entry *e, const struct dc
 
 enum { WATCH, ANSWER, DONE, STREAM, STEPS };
 
-static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
+TEST(responses_and_stream_updates_can_arrive_in_any_order)
 {
     static const struct {
         const char *name;
@@ -98,7 +92,6 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
     const struct dc_agent_pod pod = {.address = "192.0.2.1", .port = 8443};
     const struct dc_err ok = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_claims c = {0};
         struct dc_entry e = {.uid = "u-1"};
@@ -127,7 +120,7 @@ static void responses_and_stream_updates_can_arrive_in_any_order(void **state)
 }
 
 /* The next attempt must not resume from the earlier data. */
-static void a_restarted_upload_discards_its_checkpoint(void **state)
+TEST(a_restarted_upload_discards_its_checkpoint)
 {
     static char kept[] = "decant-journal 1 ...";
     Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
@@ -135,7 +128,6 @@ static void a_restarted_upload_discards_its_checkpoint(void **state)
     struct dc_entry e = {.fill = {.temporary_pvc_uid = FILL, .generation = 1}};
     struct dc_err err = {0};
 
-    (void)state;
     struct dc_runtime_metrics *shared = NULL;
     assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
     assert_int_equal(dc_claims_metrics_new(shared, &c.metrics, &err), 0);
@@ -162,7 +154,7 @@ static void a_restarted_upload_discards_its_checkpoint(void **state)
 
 #define PHASE(name) DECANT__V1ALPHA1__FILL_PHASE__##name
 
-static void only_the_agents_current_report_completes_a_fill(void **state)
+TEST(only_the_agents_current_report_completes_a_fill)
 {
     static struct {
         const char *name;
@@ -186,7 +178,6 @@ static void only_the_agents_current_report_completes_a_fill(void **state)
     struct dc_claims c = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
     assert_int_equal(dc_claims_metrics_new(shared, &c.metrics, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -209,12 +200,11 @@ static void only_the_agents_current_report_completes_a_fill(void **state)
     dc_runtime_metrics_free(shared);
 }
 
-static void an_unreachable_agent_may_still_be_writing(void **state)
+TEST(an_unreachable_agent_may_still_be_writing)
 {
     static const enum dc_err_kind kinds[] = {DC_REMOTE, DC_UNAVAILABLE, DC_TIMEOUT,
                                              DC_CANCELLED, DC_BAD_INPUT};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_entry e = {.fill.state = DC_FILL_RUNNING};
 
@@ -223,16 +213,4 @@ static void an_unreachable_agent_may_still_be_writing(void **state)
                          kinds[i] == DC_BAD_INPUT ? DC_FILL_FAILED : DC_FILL_UNKNOWN);
         dc_fill_forget(&e.fill);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(responses_and_stream_updates_can_arrive_in_any_order),
-        cmocka_unit_test(a_restarted_upload_discards_its_checkpoint),
-        cmocka_unit_test(only_the_agents_current_report_completes_a_fill),
-        cmocka_unit_test(an_unreachable_agent_may_still_be_writing),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,17 +4,12 @@
  * `images` without a ReferenceGrant. That is allowed only if the API server has certainly
  * checked the user's permission.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "lib/view_fixture.h"
 #include "observe/clone_grants.h"
@@ -127,7 +122,7 @@ static const char *ask(const struct change *changes, size_t n,
 #define AGAIN   "create the DataVolume again"
 #define NOTE    "'cdi.kubevirt.io/storage.prePopulated'"
 
-static void a_tampered_datavolume_or_policy_permits_no_clone(void **state)
+TEST(a_tampered_datavolume_or_policy_permits_no_clone)
 {
     static const struct {
         const char *what, *lacks;
@@ -200,7 +195,6 @@ static void a_tampered_datavolume_or_policy_permits_no_clone(void **state)
     };
     const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const char *lacks = ask(rows[i].changes, DC_LEN(rows[i].changes), &wish);
 
@@ -210,7 +204,7 @@ static void a_tampered_datavolume_or_policy_permits_no_clone(void **state)
 }
 
 /* Users can write any Clone, owner reference and source. */
-static void a_users_own_clone_gets_no_datavolume_permission(void **state)
+TEST(a_users_own_clone_gets_no_datavolume_permission)
 {
     static const struct dc_clone_access rows[] = {
         {"team", "mine", "images", "golden", false},
@@ -222,14 +216,13 @@ static void a_users_own_clone_gets_no_datavolume_permission(void **state)
         {"team", "datavolume-d-1", "third", "golden", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         if (strcmp(ask(NULL, 0, &rows[i]), "-") != 0)
             fail_msg("row %zu", i);
 }
 
 /* An upgrade changes the policy once, and the binding not at all. */
-static void an_upgraded_admission_policy_is_still_trusted(void **state)
+TEST(an_upgraded_admission_policy_is_still_trusted)
 {
     const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
     const struct change policy[] = {{POLICY, "metadata", "generation", "2"},
@@ -239,7 +232,6 @@ static void an_upgraded_admission_policy_is_still_trusted(void **state)
         {POLICY, "metadata", "creationTimestamp", "'2025-06-01T00:00:00Z'"}};
     const struct change binding = {BINDING, "metadata", "generation", "2"};
 
-    (void)state;
     assert_string_equal(ask(policy, 1, &wish), "");
     assert_string_equal(ask(twice, 2, &wish), "");
     assert_non_null(strstr(ask(policy, 2, &wish), RENEW));
@@ -247,28 +239,15 @@ static void an_upgraded_admission_policy_is_still_trusted(void **state)
 }
 
 /* A controller is upgraded before the manifests, or without them. */
-static void the_admission_policy_of_a_release_is_recognised(void **state)
+TEST(the_admission_policy_of_a_release_is_recognised)
 {
     dc_autojson json_t *policy = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_yaml_file(RELEASED_POLICY_YAML, &policy, &err), 0);
     (void)add_defaults(policy);
     make_change(policy, &(struct change){POLICY, "metadata", "generation", "1"});
     assert_true(dc_clone_policy_is_ours(policy));
     make_change(policy, &(struct change){POLICY, "metadata", "generation", "2"});
     assert_false(dc_clone_policy_is_ours(policy));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_tampered_datavolume_or_policy_permits_no_clone),
-        cmocka_unit_test(a_users_own_clone_gets_no_datavolume_permission),
-        cmocka_unit_test(an_upgraded_admission_policy_is_still_trusted),
-        cmocka_unit_test(the_admission_policy_of_a_release_is_recognised),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

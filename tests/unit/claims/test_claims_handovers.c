@@ -7,6 +7,7 @@
 #include "claims/history/handovers.h"
 #include "claims/history/released_volumes.h"
 #include "claims/history/used_spares.h"
+#include "lib/test.h"
 #include "observe_fixture.h"
 #include "runtime/storage/private_storage.h"
 #include "shared/volumes/device_clone.h"
@@ -205,9 +206,8 @@ static enum dc_history observe_history(void)
 
 #define HISTORY(expected, ...) EXPECT(observe_history, DC_HISTORY_##expected, __VA_ARGS__)
 
-static void the_agents_responses_decide_whether_a_pv_was_used(void **state)
+TEST(the_agents_responses_decide_whether_a_pv_was_used)
 {
-    (void)state;
     HISTORY(UNUSED, NO_RECORD, NO_RECORD, 0, (void)0);
     assert_string_equal(asked, "p-1");
     HISTORY(UNUSED, NO_RECORD, FAILURE, 0, (void)0);
@@ -230,9 +230,8 @@ static void the_agents_responses_decide_whether_a_pv_was_used(void **state)
             dc_forget_handover_key(&claims, "p-1"));
 }
 
-static void an_interrupted_call_is_not_an_answer(void **state)
+TEST(an_interrupted_call_is_not_an_answer)
 {
-    (void)state;
     HISTORY(PENDING, SILENCE, NO_RECORD, 0, observe_history(), reconcile_agent(0));
 }
 
@@ -245,9 +244,8 @@ static void take_spare(void)
     EDIT_VOLUME("{'spec':{'claimRef':{'uid':'sp'}}}");
 }
 
-static void spares_and_static_volumes_have_their_own_keys(void **state)
+TEST(spares_and_static_volumes_have_their_own_keys)
 {
-    (void)state;
     HISTORY(UNUSED, NO_RECORD, NO_RECORD, 0, take_spare());
     assert_string_equal(asked, "sp");
     HISTORY(GIVEN_TO_OTHER, NO_RECORD, FAILURE, 0, take_spare());
@@ -261,7 +259,7 @@ static void spares_and_static_volumes_have_their_own_keys(void **state)
     assert_string_equal(asked, "v-1/p-0");
 }
 
-static void a_handover_is_recorded_twice_and_retried(void **state)
+TEST(a_handover_is_recorded_twice_and_retried)
 {
     static const Decant__V1alpha1__RecordHandoverResponse reply =
         DECANT__V1ALPHA1__RECORD_HANDOVER_RESPONSE__INIT;
@@ -269,7 +267,6 @@ static void a_handover_is_recorded_twice_and_retried(void **state)
                                         success = {.reply = &reply.base};
     DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
 
-    (void)state;
     begin_world();
     observe_entry(w, &s);
     struct dc_action_run run = {
@@ -289,78 +286,6 @@ static void a_handover_is_recorded_twice_and_retried(void **state)
     answer = NULL;
     end_world();
 }
-
-static void a_single_agent_records_the_handover(void **state)
-{
-    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
-
-    (void)state;
-    begin_world();
-    view_drop(w->view, DC_KUBE_POD, "sys", "second");
-    observe_entry(w, &s);
-    assert_false(dc_record_handover(&(struct dc_action_run){
-        .claims = &claims, .view = w->view, .entry = w->e, .s = &s, .out = &out}));
-    assert_string_equal(recorded, "node-1:p-1,v-1,u-1 ");
-    end_world();
-}
-
-static void an_agent_that_appears_later_must_answer_too(void **state)
-{
-    (void)state;
-    begin_world();
-    observe_merge(w, DC_KUBE_POD, "sys", "second",
-                  WITH_LABEL("app.kubernetes.io/name", "other"));
-    reconcile_agent(1);
-    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
-    respond(0, NO_RECORD);
-    assert_true(dc_query_handover(&claims, w->view, "p-1", NULL).verdict.all_have_answered);
-    add_second_agent();
-    reconcile_agent(1);
-    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
-    assert_string_equal(s.observed.volume.silent_agent, "node-2");
-    assert_int_equal(s.observed.volume.asked_ms, w->view->now_ms);
-    end_world();
-}
-
-static void an_answer_covers_only_its_batch(void **state)
-{
-    char key[16];
-
-    (void)state;
-    begin_world();
-    for (int i = 0; i < 1000; i++) {
-        (void)snprintf(key, sizeof key, "%d", i);
-        (void)dc_query_handover(&claims, w->view, key, NULL);
-    }
-    (void)observe_history();
-    respond(0, NO_RECORD);
-    respond(1, NO_RECORD);
-    assert_true(dc_query_handover(&claims, w->view, key, NULL).verdict.all_have_answered);
-    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
-    assert_string_equal(asked, "p-1");
-    end_world();
-}
-
-static void only_a_new_attempt_is_trusted(void **state)
-{
-    (void)state;
-    begin_world();
-    observe_entry(w, &s);
-    struct dc_action_run run = {.claims = &claims, .view = w->view, .entry = w->e, .s = &s};
-
-    dc_trust_new_attempt(&run, s.temporary_pvc);
-    dc_finish_handover(&run);
-    assert_int_equal(claims.handover_queries.by_key.count, 1);
-    assert_int_equal(observe_history(), DC_HISTORY_UNUSED);
-    /* A static PV outlives its attempt, so its old answer must not be used again. */
-    s.observed.temporary_pvc.route.supply = DC_SUPPLY_STATIC;
-    dc_trust_handover_key(&claims, "v-1/");
-    dc_finish_handover(&run);
-    assert_int_equal(claims.handover_queries.by_key.count, 1);
-    end_world();
-}
-
-/* --- Released PVs --- */
 
 enum fate { UNTOUCHED, KEPT, DELETED, CLEARED, WITHHELD };
 
@@ -405,9 +330,8 @@ static void release_volume(void)
 #define HELD_BY(name)   "{'spec':{'claimRef':{'name':'" name "'}}}"
 #define NAMED_AFTER_PVC EDIT_CLASS("{'parameters':{'subDir':'${pvc.metadata.name}'}}")
 
-static void a_released_volume_is_deleted_only_with_confirmation(void **state)
+TEST(a_released_volume_is_deleted_only_with_confirmation)
 {
-    (void)state;
     RELEASED(DELETED, NO_RECORD, NO_RECORD, (void)0);
     assert_string_equal(asked, "p-1");
     RELEASED(UNTOUCHED, NO_RECORD, SILENCE, (void)0);
@@ -420,9 +344,76 @@ static void a_released_volume_is_deleted_only_with_confirmation(void **state)
     RELEASED(DELETED, SILENCE, SILENCE, EDIT_VOLUME(HELD_BY(DC_DEVICE_CLONE_PREFIX "1")));
 }
 
-static void unrelated_released_pvs_are_not_deleted(void **state)
+TEST(a_single_agent_records_the_handover)
 {
-    (void)state;
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+
+    begin_world();
+    view_drop(w->view, DC_KUBE_POD, "sys", "second");
+    observe_entry(w, &s);
+    assert_false(dc_record_handover(&(struct dc_action_run){
+        .claims = &claims, .view = w->view, .entry = w->e, .s = &s, .out = &out}));
+    assert_string_equal(recorded, "node-1:p-1,v-1,u-1 ");
+    end_world();
+}
+
+TEST(an_agent_that_appears_later_must_answer_too)
+{
+    begin_world();
+    observe_merge(w, DC_KUBE_POD, "sys", "second",
+                  WITH_LABEL("app.kubernetes.io/name", "other"));
+    reconcile_agent(1);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    respond(0, NO_RECORD);
+    assert_true(dc_query_handover(&claims, w->view, "p-1", NULL).verdict.all_have_answered);
+    add_second_agent();
+    reconcile_agent(1);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    assert_string_equal(s.observed.volume.silent_agent, "node-2");
+    assert_int_equal(s.observed.volume.asked_ms, w->view->now_ms);
+    end_world();
+}
+
+TEST(an_answer_covers_only_its_batch)
+{
+    char key[16];
+
+    begin_world();
+    for (int i = 0; i < 1000; i++) {
+        (void)snprintf(key, sizeof key, "%d", i);
+        (void)dc_query_handover(&claims, w->view, key, NULL);
+    }
+    (void)observe_history();
+    respond(0, NO_RECORD);
+    respond(1, NO_RECORD);
+    assert_true(dc_query_handover(&claims, w->view, key, NULL).verdict.all_have_answered);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    assert_string_equal(asked, "p-1");
+    end_world();
+}
+
+TEST(only_a_new_attempt_is_trusted)
+{
+    begin_world();
+    observe_entry(w, &s);
+    struct dc_action_run run = {.claims = &claims, .view = w->view, .entry = w->e, .s = &s};
+
+    dc_trust_new_attempt(&run, s.temporary_pvc);
+    dc_finish_handover(&run);
+    assert_int_equal(claims.handover_queries.by_key.count, 1);
+    assert_int_equal(observe_history(), DC_HISTORY_UNUSED);
+    /* A static PV outlives its attempt, so its old answer must not be used again. */
+    s.observed.temporary_pvc.route.supply = DC_SUPPLY_STATIC;
+    dc_trust_handover_key(&claims, "v-1/");
+    dc_finish_handover(&run);
+    assert_int_equal(claims.handover_queries.by_key.count, 1);
+    end_world();
+}
+
+/* --- Released PVs --- */
+
+TEST(unrelated_released_pvs_are_not_deleted)
+{
     SURVIVES(HELD_BY("data"));
     SURVIVES("{'spec':{'claimRef':{'namespace':'ns'}}}");
     SURVIVES("{'spec':{'volumeMode':'Filesystem'}}");
@@ -459,9 +450,8 @@ static enum fate reconcile_spare(void)
 #define SPARE(...) EXPECT(reconcile_spare, __VA_ARGS__)
 #define MARKED     EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_KEPT, "MaybeUsed"))
 
-static void a_used_spare_leaves_the_cache_and_keeps_its_volume(void **state)
+TEST(a_used_spare_leaves_the_cache_and_keeps_its_volume)
 {
-    (void)state;
     SPARE(CLEARED, NO_RECORD, NO_RECORD, 0, (void)0);
     SPARE(WITHHELD, NO_RECORD, FAILURE, 0, (void)0);
     SPARE(UNTOUCHED, NO_RECORD, SILENCE, 999, (void)0);
@@ -474,23 +464,4 @@ static void a_used_spare_leaves_the_cache_and_keeps_its_volume(void **state)
     SPARE(UNTOUCHED, NO_RECORD, THIS_VOLUME, 0, MARKED, EDIT_TEMPORARY(WITH_DELETION));
     SPARE(UNTOUCHED, NO_RECORD, THIS_VOLUME, 0,
           EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_SPARE, "p-1")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_agents_responses_decide_whether_a_pv_was_used),
-        cmocka_unit_test(an_interrupted_call_is_not_an_answer),
-        cmocka_unit_test(spares_and_static_volumes_have_their_own_keys),
-        cmocka_unit_test(a_handover_is_recorded_twice_and_retried),
-        cmocka_unit_test(a_released_volume_is_deleted_only_with_confirmation),
-        cmocka_unit_test(a_single_agent_records_the_handover),
-        cmocka_unit_test(an_agent_that_appears_later_must_answer_too),
-        cmocka_unit_test(an_answer_covers_only_its_batch),
-        cmocka_unit_test(only_a_new_attempt_is_trusted),
-        cmocka_unit_test(unrelated_released_pvs_are_not_deleted),
-        cmocka_unit_test(a_used_spare_leaves_the_cache_and_keeps_its_volume),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
  */
 #include "observe_fixture.h"
 
+#include "lib/test.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 
@@ -108,7 +109,7 @@ static void assert_origin(struct observe_world *w, const char *expected)
     assert_string_equal(s.observed.temporary_pvc.origin, expected);
 }
 
-static void the_source_uid_comes_from_the_annotation(void **state)
+TEST_WITH(the_source_uid_comes_from_the_annotation, setup, observe_teardown)
 {
     hidden(*state, NOTE("way", "csi") "," NOTE("origin", "g-1"),
            "'dataSource':{'name':'clone-u-1'}");
@@ -117,7 +118,7 @@ static void the_source_uid_comes_from_the_annotation(void **state)
 }
 
 /* The driver restored the volume from a snapshot. Without that, the source is unknown. */
-static void the_source_uid_is_traced_through_the_snapshot(void **state)
+TEST_WITH(the_source_uid_is_traced_through_the_snapshot, setup, observe_teardown)
 {
     hidden(*state, NOTE("way", "csi"), "'dataSource':{'name':'clone-u-1'}");
     assert_origin(*state, "");
@@ -125,13 +126,13 @@ static void the_source_uid_is_traced_through_the_snapshot(void **state)
     assert_origin(*state, "g-1");
 }
 
-static void the_source_uid_is_traced_through_the_source_pv(void **state)
+TEST_WITH(the_source_uid_is_traced_through_the_source_pv, setup, observe_teardown)
 {
     hidden(*state, NOTE("way", "copy") "," NOTE("volume", "theirs-1"), "");
     assert_origin(*state, "g-2");
 }
 
-static void the_source_uid_is_traced_through_a_duplicate_pv(void **state)
+TEST_WITH(the_source_uid_is_traced_through_a_duplicate_pv, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -145,7 +146,7 @@ static void the_source_uid_is_traced_through_a_duplicate_pv(void **state)
 }
 
 /* The volume is copied from a restored snapshot of an earlier PVC. */
-static void the_source_uid_is_traced_through_a_restored_volume(void **state)
+TEST_WITH(the_source_uid_is_traced_through_a_restored_volume, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -162,7 +163,8 @@ static void the_source_uid_is_traced_through_a_restored_volume(void **state)
 }
 
 /* A newer grant cannot have covered the data that the temporary PVC already has. */
-static void only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source(void **state)
+TEST_WITH(only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source, setup,
+          observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -181,7 +183,7 @@ static void only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source(vo
 }
 
 /* The snapshot is of an earlier PVC named golden. */
-static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **state)
+TEST_WITH(a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used, setup, observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -207,7 +209,7 @@ static void a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used(void **s
 }
 
 /* Other PVCs need it while their Clone references its source and has permission. */
-static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
+TEST_WITH(a_snapshot_is_kept_while_other_clones_need_it, setup, observe_teardown)
 {
     static const struct {
         const char *name;
@@ -246,7 +248,7 @@ static void a_snapshot_is_kept_while_other_clones_need_it(void **state)
 }
 
 /* Another PVC's reconcile creates the shared snapshot, and also its content. */
-static void a_snapshot_that_another_pvc_is_creating_is_awaited(void **state)
+TEST_WITH(a_snapshot_that_another_pvc_is_creating_is_awaited, setup, observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_entry *e = w->e;
@@ -270,7 +272,7 @@ static void a_snapshot_that_another_pvc_is_creating_is_awaited(void **state)
     }
 }
 
-static void the_volume_snapshot_class_is_chosen_or_its_absence_explained(void **state)
+TEST_WITH(the_volume_snapshot_class_is_chosen_or_its_absence_explained, setup, observe_teardown)
 {
     static const char defaults[] =
         ",'annotations':{'snapshot.storage.kubernetes.io/is-default-class':'true'}";
@@ -300,23 +302,4 @@ static void the_volume_snapshot_class_is_chosen_or_its_absence_explained(void **
         if (!strstr(s.observed.origin.snapshot_class_problem, rows[i].classless))
             fail_msg("row %zu: %s", i, s.observed.origin.snapshot_class_problem);
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(the_source_uid_comes_from_the_annotation),
-        TEST(the_source_uid_is_traced_through_the_snapshot),
-        TEST(the_source_uid_is_traced_through_the_source_pv),
-        TEST(the_source_uid_is_traced_through_a_duplicate_pv),
-        TEST(the_source_uid_is_traced_through_a_restored_volume),
-        TEST(only_a_grant_older_than_the_temporary_pvc_covers_a_deleted_source),
-        TEST(a_snapshot_of_an_earlier_pvc_with_the_same_name_is_not_used),
-        TEST(a_snapshot_is_kept_while_other_clones_need_it),
-        TEST(a_snapshot_that_another_pvc_is_creating_is_awaited),
-        TEST(the_volume_snapshot_class_is_chosen_or_its_absence_explained)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_claims_metrics.c - the controller's metrics, which all exist from the start. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "claims/status/metrics.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 static struct dc_runtime_metrics *shared;
 
@@ -44,11 +39,10 @@ static void expect(const char *line)
         fail_msg("no line %s in\n%s", line, page.data);
 }
 
-static void actions_are_counted_by_kind_and_result(void **state)
+TEST(actions_are_counted_by_kind_and_result)
 {
     struct dc_claims_metrics *m = begin();
 
-    (void)state;
     expect("decant_controller_actions_total{action=\"start_fill\",result=\"done\"} 0");
     dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
     dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
@@ -60,11 +54,10 @@ static void actions_are_counted_by_kind_and_result(void **state)
     end(m);
 }
 
-static void attempts_and_transferred_bytes_are_counted(void **state)
+TEST(attempts_and_transferred_bytes_are_counted)
 {
     struct dc_claims_metrics *m = begin();
 
-    (void)state;
     expect("decant_controller_fills_total{result=\"succeeded\",reason=\"OK\"} 0");
     dc_claims_metrics_fill(m, "OK");
     dc_claims_metrics_fill(m, "ChecksumMismatch");
@@ -85,12 +78,11 @@ static void attempts_and_transferred_bytes_are_counted(void **state)
     end(m);
 }
 
-static void the_time_until_a_pvc_is_bound_is_recorded(void **state)
+TEST(the_time_until_a_pvc_is_bound_is_recorded)
 {
     struct dc_claims_metrics *m = begin();
     char made[DC_RFC3339_SIZE];
 
-    (void)state;
     dc_clock_rfc3339(dc_clock_wall_ms() - 40000, false, made);
     dc_autojson json_t *claim = json_pack("{s{ss}}", "metadata", "creationTimestamp", made);
     dc_autojson json_t *later =
@@ -106,7 +98,7 @@ static void the_time_until_a_pvc_is_bound_is_recorded(void **state)
     end(m);
 }
 
-static void gauges_show_the_current_pvcs_and_agents(void **state)
+TEST(gauges_show_the_current_pvcs_and_agents)
 {
     struct dc_claims_metrics *m = begin();
     struct dc_claims_state s = {.claims = {[DC_PHASE_NONE] = 1, [DC_PHASE_Filling] = 3},
@@ -116,7 +108,6 @@ static void gauges_show_the_current_pvcs_and_agents(void **state)
                                 .agents = 5,
                                 .agents_ready = 3};
 
-    (void)state;
     dc_claims_metrics_state(m, &s);
     s.claims[DC_PHASE_NONE] = 0;
     dc_claims_metrics_state(m, &s);
@@ -132,9 +123,8 @@ static void gauges_show_the_current_pvcs_and_agents(void **state)
 }
 
 /* Counting is also allowed without metrics. */
-static void creating_the_metrics_fails_cleanly_without_memory(void **state)
+TEST(creating_the_metrics_fails_cleanly_without_memory)
 {
-    (void)state;
     dc_claims_metrics_action(NULL, DC_ACT_PROBE, true);
     dc_claims_metrics_reconciled(NULL, 1);
     dc_claims_metrics_claim(NULL, NULL, 0);
@@ -180,15 +170,7 @@ static int print_page(void)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(actions_are_counted_by_kind_and_result),
-        cmocka_unit_test(attempts_and_transferred_bytes_are_counted),
-        cmocka_unit_test(the_time_until_a_pvc_is_bound_is_recorded),
-        cmocka_unit_test(gauges_show_the_current_pvcs_and_agents),
-        cmocka_unit_test(creating_the_metrics_fails_cleanly_without_memory),
-    };
-
     if (argc > 1 && strcmp(argv[1], "--page") == 0)
         return print_page();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

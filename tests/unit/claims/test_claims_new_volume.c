@@ -7,6 +7,7 @@
 
 #include "base/text/json.h"
 #include "claims/apply/temporary_pvc.h"
+#include "lib/test.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"
@@ -35,7 +36,7 @@ static const json_t *patch_of(const struct dc_outcome *out)
     return out->requests[0].body;
 }
 
-static void a_pvc_that_could_bind_an_existing_pv_is_detected(void **state)
+TEST_WITH(a_pvc_that_could_bind_an_existing_pv_is_detected, observe_setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -52,7 +53,7 @@ static void a_pvc_that_could_bind_an_existing_pv_is_detected(void **state)
 }
 
 /* The temporary PVC also pretends to be bound, but only if an existing PV could match it. */
-static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **state)
+TEST(the_temporary_pvc_specifies_its_provisioner_from_the_start)
 {
     static const struct {
         const char *name;
@@ -68,7 +69,6 @@ static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **st
         observe_parse("{'metadata':{'uid':'u-1'},'spec':{'accessModes':['ReadWriteOnce']}}");
     dc_autojson json_t *source = json_object();
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_temporary_pvc_spec spec = {
             .claim = claim,
@@ -91,7 +91,8 @@ static void the_temporary_pvc_specifies_its_provisioner_from_the_start(void **st
     }
 }
 
-static void the_storage_class_decides_whether_a_new_pv_is_retained(void **state)
+TEST_WITH(the_storage_class_decides_whether_a_new_pv_is_retained, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -104,7 +105,7 @@ static void the_storage_class_decides_whether_a_new_pv_is_retained(void **state)
 }
 
 /* Kubernetes considers such a PVC Lost. */
-static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
+TEST_WITH(an_annotated_temporary_pvc_waits_for_its_own_new_pv, observe_setup, observe_teardown)
 {
     struct dc_observation before = {0}, after = {0}, bound = {0};
     struct observe_world *w = *state;
@@ -154,7 +155,7 @@ static void an_annotated_temporary_pvc_waits_for_its_own_new_pv(void **state)
     assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_LOST);
 }
 
-static void provisioning_is_deferred_until_an_upload_begins(void **state)
+TEST_WITH(provisioning_is_deferred_until_an_upload_begins, observe_setup, observe_teardown)
 {
     struct dc_observation before = {0}, after = {0};
     struct observe_world *w = *state;
@@ -193,7 +194,7 @@ static void provisioning_is_deferred_until_an_upload_begins(void **state)
                 !after.observed.temporary_pvc.deferred);
 }
 
-static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
+TEST(a_pv_that_was_not_provisioned_for_the_pvc_is_detected)
 {
     /* A PV as provisioners create it, with one field changed in each row. */
     static const struct {
@@ -216,7 +217,6 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
     dc_autojson json_t *claim =
         observe_parse("{'metadata':{'uid':'p-1','creationTimestamp':'2026-01-01T00:00:00Z'}}");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[512];
 
@@ -232,7 +232,8 @@ static void a_pv_that_was_not_provisioned_for_the_pvc_is_detected(void **state)
     assert_false(dc_volume_is_foreign(NULL, claim) || dc_volume_is_foreign(NULL, NULL));
 }
 
-static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(void **state)
+TEST_WITH(a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone, observe_setup,
+          observe_teardown)
 {
     struct dc_observation s = {0}, held = {0}, unheld = {0}, over = {0};
     struct observe_world *w = *state;
@@ -276,7 +277,7 @@ static void a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone(vo
 }
 
 /* The volume that a copy reads has no consumer that could select a node. */
-static void the_node_for_a_copy_source_is_chosen_in_advance(void **state)
+TEST_WITH(the_node_for_a_copy_source_is_chosen_in_advance, observe_setup, observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observed o = {.origin = {.driver = "csi.example", .node = ""},
@@ -290,27 +291,4 @@ static void the_node_for_a_copy_source_is_chosen_in_advance(void **state)
     assert_string_equal(dc_copy_source_node(w->view, &o, ""), "");
     o.origin.node = "node-3";
     assert_string_equal(dc_copy_source_node(w->view, &o, ""), "node-3");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_pvc_that_could_bind_an_existing_pv_is_detected,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(an_annotated_temporary_pvc_waits_for_its_own_new_pv,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(provisioning_is_deferred_until_an_upload_begins,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test(the_temporary_pvc_specifies_its_provisioner_from_the_start),
-        cmocka_unit_test_setup_teardown(the_storage_class_decides_whether_a_new_pv_is_retained,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test(a_pv_that_was_not_provisioned_for_the_pvc_is_detected),
-        cmocka_unit_test_setup_teardown(the_node_for_a_copy_source_is_chosen_in_advance,
-                                        observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(
-            a_wrongly_bound_pv_stays_reserved_until_the_temporary_pvc_is_gone, observe_setup,
-            observe_teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_observe.c - how the cluster's objects are presented to the plan. */
+#include "lib/test.h"
 #include "observe_fixture.h"
 
-static void all_objects_of_a_running_import_are_observed(void **state)
+TEST_WITH(all_objects_of_a_running_import_are_observed, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
     const struct dc_observed *o = &s.observed;
@@ -39,7 +40,7 @@ static void all_objects_of_a_running_import_are_observed(void **state)
     assert_int_equal(o->secrets.state, DC_SECRETS_UNREAD);
 }
 
-static void an_empty_cluster_gives_an_empty_observation(void **state)
+TEST_WITH(an_empty_cluster_gives_an_empty_observation, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
 
@@ -51,7 +52,7 @@ static void an_empty_cluster_gives_an_empty_observation(void **state)
     assert_int_equal(s.observed.secrets.state, DC_SECRETS_READY);
 }
 
-static void a_temporary_pvc_identifies_its_deleted_pvc(void **state)
+TEST_WITH(a_temporary_pvc_identifies_its_deleted_pvc, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -65,7 +66,7 @@ static void a_temporary_pvc_identifies_its_deleted_pvc(void **state)
     assert_true(s.observed.agents.fill_node_gone);
 }
 
-static void a_pvc_with_only_the_temporary_name_is_not_ours(void **state)
+TEST_WITH(a_pvc_with_only_the_temporary_name_is_not_ours, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -88,7 +89,8 @@ static void delete_claim(struct observe_world *w, const char *text)
 }
 
 /* kubelet may still have the volume mounted. */
-static void a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it(void **state)
+TEST_WITH(a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it, observe_setup,
+          observe_teardown)
 {
     static const struct {
         const char *name;
@@ -131,7 +133,7 @@ static void a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it(void **s
     }
 }
 
-static void other_attachments_count_once_the_volume_is_populated(void **state)
+TEST_WITH(other_attachments_count_once_the_volume_is_populated, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -151,7 +153,7 @@ static void other_attachments_count_once_the_volume_is_populated(void **state)
     assert_false(s.observed.attachment.exists); /* It is not Decant's attachment. */
 }
 
-static void our_attachment_is_found_by_its_labels(void **state)
+TEST_WITH(our_attachment_is_found_by_its_labels, observe_setup, observe_teardown)
 {
     static const char ours[] =
         "{'metadata':{'name':'decant-1','uid':'va-2','resourceVersion':'7','labels':{"
@@ -181,7 +183,8 @@ static void our_attachment_is_found_by_its_labels(void **state)
     assert_false(t->exists);
 }
 
-static void a_provisioning_error_counts_only_for_its_own_temporary_pvc(void **state)
+TEST_WITH(a_provisioning_error_counts_only_for_its_own_temporary_pvc, observe_setup,
+          observe_teardown)
 {
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
     struct observe_world *w = *state;
@@ -198,7 +201,8 @@ static void a_provisioning_error_counts_only_for_its_own_temporary_pvc(void **st
     assert_string_equal(s.observed.temporary_pvc.problem, "no room");
 }
 
-static void a_fill_counts_only_for_its_temporary_pvc_and_generation(void **state)
+TEST_WITH(a_fill_counts_only_for_its_temporary_pvc_and_generation, observe_setup,
+          observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -219,7 +223,7 @@ static void a_fill_counts_only_for_its_temporary_pvc_and_generation(void **state
     assert_int_equal(s.observed.fill.state, DC_FILL_UNKNOWN);
 }
 
-static void a_new_generation_of_the_source_discards_its_probe(void **state)
+TEST_WITH(a_new_generation_of_the_source_discards_its_probe, observe_setup, observe_teardown)
 {
     struct dc_observation s = {0};
     struct observe_world *w = *state;
@@ -239,7 +243,7 @@ static void a_new_generation_of_the_source_discards_its_probe(void **state)
     assert_non_null(strstr(s.observed.source.refusal, "spec.nbd"));
 }
 
-static void the_node_affinity_of_a_pv_is_evaluated(void **state)
+TEST(the_node_affinity_of_a_pv_is_evaluated)
 {
     static const struct {
         const char *expression;
@@ -262,7 +266,6 @@ static void the_node_affinity_of_a_pv_is_evaluated(void **state)
         observe_parse("{'metadata':{'name':'n','labels':{'host':'one','cpus':'4'}}}");
     dc_autojson json_t *anywhere = observe_parse("{'spec':{}}");
 
-    (void)state;
     assert_true(dc_volume_fits_node(anywhere, node));
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[512];
@@ -277,7 +280,7 @@ static void the_node_affinity_of_a_pv_is_evaluated(void **state)
     }
 }
 
-static void only_a_ready_agent_pod_yields_an_address(void **state)
+TEST(only_a_ready_agent_pod_yields_an_address)
 {
     static const char *const breaks[] = {
         "{'metadata':{'deletionTimestamp':'now'}}",
@@ -291,7 +294,6 @@ static void only_a_ready_agent_pod_yields_an_address(void **state)
     dc_autojson json_t *good = observe_parse(observed_pod);
     struct dc_agent_pod pod;
 
-    (void)state;
     assert_true(dc_agent_pod_ready(good, &pod));
     assert_string_equal(pod.node, "node-1");
     assert_string_equal(pod.address, "10.0.0.1");
@@ -306,7 +308,8 @@ static void only_a_ready_agent_pod_yields_an_address(void **state)
     }
 }
 
-static void a_kept_volume_counts_as_populated_only_from_its_own_source(void **state)
+TEST_WITH(a_kept_volume_counts_as_populated_only_from_its_own_source, observe_setup,
+          observe_teardown)
 {
     static const char *const sources[] = {"ns/image", "ns/another"};
     struct observe_world *w = *state;
@@ -322,27 +325,4 @@ static void a_kept_volume_counts_as_populated_only_from_its_own_source(void **st
         observe_entry(w, &s);
         assert_int_equal(s.observed.volume.populated, i == 0);
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_kept_volume_counts_as_populated_only_from_its_own_source),
-        TEST(all_objects_of_a_running_import_are_observed),
-        TEST(an_empty_cluster_gives_an_empty_observation),
-        TEST(a_temporary_pvc_identifies_its_deleted_pvc),
-        TEST(a_pvc_with_only_the_temporary_name_is_not_ours),
-        TEST(a_deleted_pvc_is_in_use_while_a_scheduled_pod_references_it),
-        TEST(other_attachments_count_once_the_volume_is_populated),
-        TEST(our_attachment_is_found_by_its_labels),
-        TEST(a_provisioning_error_counts_only_for_its_own_temporary_pvc),
-        TEST(a_fill_counts_only_for_its_temporary_pvc_and_generation),
-        TEST(a_new_generation_of_the_source_discards_its_probe),
-        cmocka_unit_test(the_node_affinity_of_a_pv_is_evaluated),
-        cmocka_unit_test(only_a_ready_agent_pod_yields_an_address),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

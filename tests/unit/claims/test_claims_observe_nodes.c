@@ -3,9 +3,10 @@
  * unit/claims/test_claims_observe_nodes.c - how nodes and their agents are presented to the
  * plan.
  */
+#include "lib/test.h"
 #include "observe_fixture.h"
 
-static void a_cordoned_node_is_chosen_only_as_a_last_resort(void **state)
+TEST_WITH(a_cordoned_node_is_chosen_only_as_a_last_resort, observe_setup, observe_teardown)
 {
     static const char other[] =
         "{'metadata':{'name':'node-0','uid':'n-0','resourceVersion':'1',"
@@ -51,7 +52,8 @@ static void a_cordoned_node_is_chosen_only_as_a_last_resort(void **state)
 }
 
 /* The choice is needed only until the temporary PVC exists. */
-static void a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer(void **state)
+TEST_WITH(a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer, observe_setup,
+          observe_teardown)
 {
     static const struct {
         const char *name;
@@ -84,7 +86,8 @@ static void a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer(void **
 }
 
 /* A volume has to be detached first. */
-static void a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent(void **state)
+TEST_WITH(a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent, observe_setup,
+          observe_teardown)
 {
     static const char attaches[] =
         "{'metadata':{'name':'csi.example','uid':'d-1','resourceVersion':'2'},'spec':{}}";
@@ -112,7 +115,7 @@ static void a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent(void 
     assert_string_equal(s.observed.agents.full_node, "node-1");
 }
 
-static void an_upload_needs_no_attachment_slot_until_it_begins(void **state)
+TEST_WITH(an_upload_needs_no_attachment_slot_until_it_begins, observe_setup, observe_teardown)
 {
     static const char attaches[] =
         "{'metadata':{'name':'csi.example','uid':'d-1','resourceVersion':'2'},'spec':{}}";
@@ -152,7 +155,8 @@ static void an_upload_needs_no_attachment_slot_until_it_begins(void **state)
 }
 
 /* The volume may still be provisioned elsewhere. */
-static void an_upload_waits_on_a_node_where_its_volume_can_be_provisioned(void **state)
+TEST_WITH(an_upload_waits_on_a_node_where_its_volume_can_be_provisioned, observe_setup,
+          observe_teardown)
 {
     static const char immediate[] = "{'metadata':{'name':'fast','uid':'c-1','resourceVersion':'"
                                     "2'},'provisioner':'csi.example',"
@@ -183,18 +187,4 @@ static void an_upload_waits_on_a_node_where_its_volume_can_be_provisioned(void *
     observe_put(w, DC_KUBE_NODE, moved);
     observe_entry(w, &s);
     assert_true(s.observed.agents.unreachable_from_upload_node);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_cordoned_node_is_chosen_only_as_a_last_resort),
-        TEST(a_node_is_chosen_for_a_pvc_that_does_not_wait_for_a_consumer),
-        TEST(a_node_at_its_volume_limit_is_not_reported_as_lacking_an_agent),
-        TEST(an_upload_needs_no_attachment_slot_until_it_begins),
-        TEST(an_upload_waits_on_a_node_where_its_volume_can_be_provisioned)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

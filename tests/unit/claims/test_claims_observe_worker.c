@@ -4,6 +4,7 @@
  * source, are presented to the plan.
  */
 #include "base/num.h"
+#include "lib/test.h"
 #include "observe/workers_and_agents.h"
 #include "observe_fixture.h"
 #include "shared/worker_pod/worker_pod.h"
@@ -90,7 +91,8 @@ static const struct {
      DC_WORKER_ENDED, "WorkerCrashed", "its container ended with code 0 (Completed)", true},
 };
 
-static void the_status_of_a_pod_determines_the_state_of_the_worker(void **state)
+TEST_WITH(the_status_of_a_pod_determines_the_state_of_the_worker, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -160,7 +162,7 @@ static void set_pod(struct observe_world *w, const char *text, const char *name,
         observe_drop(w, DC_KUBE_POD, object);
 }
 
-static void two_pods_are_observed_as_one_worker(void **state)
+TEST_WITH(two_pods_are_observed_as_one_worker, observe_setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -182,7 +184,8 @@ static void two_pods_are_observed_as_one_worker(void **state)
     }
 }
 
-static void without_a_pod_the_template_and_the_last_exit_are_observed(void **state)
+TEST_WITH(without_a_pod_the_template_and_the_last_exit_are_observed, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -197,7 +200,8 @@ static void without_a_pod_the_template_and_the_last_exit_are_observed(void **sta
 }
 
 /* kubelet reports mount errors only in Events. */
-static void only_the_pods_own_events_explain_why_it_has_not_started(void **state)
+TEST_WITH(only_the_pods_own_events_explain_why_it_has_not_started, observe_setup,
+          observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -214,7 +218,7 @@ static void only_the_pods_own_events_explain_why_it_has_not_started(void **state
 }
 
 /* The grace period is counted from when the deletion was first seen. */
-static void a_terminating_pod_is_overdue_after_its_grace_period(void **state)
+TEST_WITH(a_terminating_pod_is_overdue_after_its_grace_period, observe_setup, observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -231,7 +235,7 @@ static void a_terminating_pod_is_overdue_after_its_grace_period(void **state)
     assert_int_equal(s.observed.worker.overdue_ms, 5);
 }
 
-static void a_waiting_pod_from_an_earlier_template_is_outdated(void **state)
+TEST_WITH(a_waiting_pod_from_an_earlier_template_is_outdated, observe_setup, observe_teardown)
 {
     struct observe_world *w = *state;
     struct dc_observation s = {0};
@@ -258,20 +262,4 @@ static void a_waiting_pod_from_an_earlier_template_is_outdated(void **state)
     observe_set(w, DC_KUBE_PODTEMPLATE, other);
     observe_entry(w, &s);
     assert_true(s.observed.worker.outdated);
-}
-
-#define SEEN(f) cmocka_unit_test_setup_teardown(f, observe_setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        SEEN(the_status_of_a_pod_determines_the_state_of_the_worker),
-        SEEN(two_pods_are_observed_as_one_worker),
-        SEEN(without_a_pod_the_template_and_the_last_exit_are_observed),
-        SEEN(only_the_pods_own_events_explain_why_it_has_not_started),
-        SEEN(a_terminating_pod_is_overdue_after_its_grace_period),
-        SEEN(a_waiting_pod_from_an_earlier_template_is_outdated),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "lib/test.h"
 #include "observe_fixture.h"
 
 #define AFFINITY                                                                         \
@@ -94,7 +95,7 @@ static const char *place(struct observe_world *w, const char *name)
     return observe(w, name).new_node;
 }
 
-static void tainted_and_cordoned_nodes_are_avoided(void **state)
+TEST_WITH(tainted_and_cordoned_nodes_are_avoided, setup, observe_teardown)
 {
     static const struct {
         const char *spec, *node;
@@ -117,7 +118,7 @@ static void tainted_and_cordoned_nodes_are_avoided(void **state)
 }
 
 /* A cordon is temporary, so it is preferred to a taint. */
-static void a_cordoned_node_is_preferred_to_a_tainted_one(void **state)
+TEST_WITH(a_cordoned_node_is_preferred_to_a_tainted_one, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -132,7 +133,7 @@ static void a_cordoned_node_is_preferred_to_a_tainted_one(void **state)
 }
 
 /* The cluster shows nothing of one PVC yet when the next is placed. */
-static void replicas_created_together_are_spread_over_zones_and_nodes(void **state)
+TEST_WITH(replicas_created_together_are_spread_over_zones_and_nodes, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -144,7 +145,7 @@ static void replicas_created_together_are_spread_over_zones_and_nodes(void **sta
     assert_string_equal(place(w, "data-db-2"), "a1"); /* The choice is stable. */
 }
 
-static void unrelated_pvcs_are_spread_over_zones_and_nodes(void **state)
+TEST_WITH(unrelated_pvcs_are_spread_over_zones_and_nodes, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -154,7 +155,7 @@ static void unrelated_pvcs_are_spread_over_zones_and_nodes(void **state)
     assert_string_equal(place(w, "black"), "a3");
 }
 
-static void the_pvcs_of_one_pod_share_a_node(void **state)
+TEST_WITH(the_pvcs_of_one_pod_share_a_node, setup, observe_teardown)
 {
     static const char machine[] = ",'labels':{'kubevirt.io/created-by':'m-1'}";
     struct observe_world *w = *state;
@@ -179,7 +180,7 @@ static const char *place_noted(struct observe_world *w, const char *name, const 
     return observe(w, name).new_node;
 }
 
-static void annotations_keep_pvcs_together_or_apart(void **state)
+TEST_WITH(annotations_keep_pvcs_together_or_apart, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -194,7 +195,7 @@ static void annotations_keep_pvcs_together_or_apart(void **state)
 }
 
 /* One PVC is bound, one is being populated, and the scheduler has placed one. */
-static void a_new_controller_finds_the_existing_placements(void **state)
+TEST_WITH(a_new_controller_finds_the_existing_placements, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -214,7 +215,7 @@ static void a_new_controller_finds_the_existing_placements(void **state)
     assert_string_equal(place(w, "data-db-4"), "a2");
 }
 
-static void a_zonal_volume_sends_its_sibling_to_another_zone(void **state)
+TEST_WITH(a_zonal_volume_sends_its_sibling_to_another_zone, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -224,7 +225,7 @@ static void a_zonal_volume_sends_its_sibling_to_another_zone(void **state)
 }
 
 /* Even a sibling's node is tried eventually. */
-static void every_node_is_tried_after_rejections(void **state)
+TEST_WITH(every_node_is_tried_after_rejections, setup, observe_teardown)
 {
     static const char *const nodes[] = {"b1", "a2", "a3", "a1", "b1"};
     struct observe_world *w = *state;
@@ -236,7 +237,7 @@ static void every_node_is_tried_after_rejections(void **state)
     }
 }
 
-static void a_replica_waits_briefly_for_the_agent_of_the_best_node(void **state)
+TEST_WITH(a_replica_waits_briefly_for_the_agent_of_the_best_node, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -269,7 +270,7 @@ static struct dc_obs_agents place_clone(struct observe_world *w, const char *nam
     return observe(w, name);
 }
 
-static void a_clone_prefers_the_node_of_its_source(void **state)
+TEST_WITH(a_clone_prefers_the_node_of_its_source, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -305,7 +306,7 @@ static const char *place_fill(struct observe_world *w, unsigned n, const char *u
     return observe(w, name).suitable_node;
 }
 
-static void fills_are_spread_over_the_nodes(void **state)
+TEST_WITH(fills_are_spread_over_the_nodes, setup, observe_teardown)
 {
     static const char *const nodes[] = {"a2", "a3", "b1", "a2"};
     struct observe_world *w = *state;
@@ -321,7 +322,7 @@ static void fills_are_spread_over_the_nodes(void **state)
     assert_string_equal(place_fill(w, 9, "x", ""), "b1"); /* a3 is busy */
 }
 
-static void fills_of_one_source_share_nodes_up_to_a_limit(void **state)
+TEST_WITH(fills_of_one_source_share_nodes_up_to_a_limit, setup, observe_teardown)
 {
     struct observe_world *w = *state;
 
@@ -330,26 +331,4 @@ static void fills_of_one_source_share_nodes_up_to_a_limit(void **state)
         assert_string_not_equal(place_fill(w, i, "x", ""), "c1");
     assert_string_equal(place_fill(w, 200, "y", ""), "c1");
     assert_string_equal(place_fill(w, 201, "x", ""), "c1");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, observe_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(tainted_and_cordoned_nodes_are_avoided),
-        TEST(a_cordoned_node_is_preferred_to_a_tainted_one),
-        TEST(replicas_created_together_are_spread_over_zones_and_nodes),
-        TEST(unrelated_pvcs_are_spread_over_zones_and_nodes),
-        TEST(the_pvcs_of_one_pod_share_a_node),
-        TEST(a_new_controller_finds_the_existing_placements),
-        TEST(a_zonal_volume_sends_its_sibling_to_another_zone),
-        TEST(every_node_is_tried_after_rejections),
-        TEST(a_replica_waits_briefly_for_the_agent_of_the_best_node),
-        TEST(annotations_keep_pvcs_together_or_apart),
-        TEST(a_clone_prefers_the_node_of_its_source),
-        TEST(fills_are_spread_over_the_nodes),
-        TEST(fills_of_one_source_share_nodes_up_to_a_limit)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_population.c - a Population's status. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "claims/status/failure_tracking.h"
 #include "claims/status/population.h"
+#include "lib/test.h"
 
 static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
                     const char *digest)
@@ -29,14 +24,13 @@ static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
     return status;
 }
 
-static void the_status_shows_the_progress_of_a_running_transfer(void **state)
+TEST(the_status_shows_the_progress_of_a_running_transfer)
 {
     const struct dc_fill_findings fill = {
         .total_bytes = 3000, .durable_bytes = 1265, .rate = DC_MIB};
     dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
     const json_t *condition = json_array_get(json_object_get(s, "conditions"), 0);
 
-    (void)state;
     assert_string_equal(dc_json_str(s, "phase"), "Filling");
     assert_string_equal(dc_json_str(s, "progress"), "42.17%");
     assert_int_equal(dc_json_int(s, "bytesDone"), 1265);
@@ -52,14 +46,13 @@ static void the_status_shows_the_progress_of_a_running_transfer(void **state)
     assert_string_equal(dc_json_str(condition, "message"), "because");
 }
 
-static void repeated_failures_at_the_same_offset_are_no_progress(void **state)
+TEST(repeated_failures_at_the_same_offset_are_no_progress)
 {
     static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
     static const struct dc_report failed = {
         .phase = DC_PHASE_Filling, .event = DC_EVENT_WARNING, .reason = "SourceUnreachable"};
     struct dc_failing f = {0};
 
-    (void)state;
     for (unsigned attempt = 1; attempt <= 3; attempt++) {
         dc_failing_update(&f, &running, &(struct dc_fill_findings){0}, attempt);
         dc_failing_update(&f, &running, &(struct dc_fill_findings){.durable_bytes = 1},
@@ -75,7 +68,7 @@ static void repeated_failures_at_the_same_offset_are_no_progress(void **state)
     assert_int_equal(f.since_ms, 4);
 }
 
-static void the_progress_time_advances_only_with_new_data(void **state)
+TEST(the_progress_time_advances_only_with_new_data)
 {
     static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
     static const struct {
@@ -103,7 +96,6 @@ static void the_progress_time_advances_only_with_new_data(void **state)
     };
     struct dc_failing f = {0};
 
-    (void)state;
     for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
         const int64_t now_ms = (int64_t)i + 1;
 
@@ -115,36 +107,33 @@ static void the_progress_time_advances_only_with_new_data(void **state)
     }
 }
 
-static void progress_stays_below_100_percent_until_the_data_is_verified(void **state)
+TEST(progress_stays_below_100_percent_until_the_data_is_verified)
 {
     const struct dc_fill_findings fill = {.total_bytes = 10, .durable_bytes = 12};
     dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
 
-    (void)state;
     assert_string_equal(dc_json_str(s, "progress"), "99.99%");
 }
 
 /* The size of a compressed image is unknown. */
-static void progress_follows_the_download_if_the_size_is_unknown(void **state)
+TEST(progress_follows_the_download_if_the_size_is_unknown)
 {
     const struct dc_fill_findings fill = {
         .durable_bytes = 5000, .served_bytes = 400, .pulled_bytes = 100};
     dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
 
-    (void)state;
     assert_string_equal(dc_json_str(s, "progress"), "25.00%");
     assert_int_equal(dc_json_int(s, "bytesDone"), 5000);
     assert_true(json_is_null(json_object_get(s, "bytesTotal")));
 }
 
 /* A controller that knows nothing about the fill keeps what another one wrote. */
-static void a_succeeded_population_keeps_its_digest_and_progress(void **state)
+TEST(a_succeeded_population_keeps_its_digest_and_progress)
 {
     const struct dc_fill_findings nothing = {0};
     dc_autojson json_t *s = make(DC_PHASE_Succeeded, &nothing, "sha256:ab");
     const json_t *condition = json_array_get(json_object_get(s, "conditions"), 0);
 
-    (void)state;
     assert_string_equal(dc_json_str(s, "progress"), "100.00%");
     assert_string_equal(dc_json_str(s, "digest"), "sha256:ab");
     assert_null(json_object_get(s, "bytesDone"));
@@ -152,7 +141,7 @@ static void a_succeeded_population_keeps_its_digest_and_progress(void **state)
     assert_string_equal(dc_json_str(condition, "status"), "True");
 }
 
-static void only_a_clone_reports_a_strategy(void **state)
+TEST(only_a_clone_reports_a_strategy)
 {
     const struct dc_report report = {
         .phase = DC_PHASE_Filling, .reason = "Filling", .message = "copying"};
@@ -169,7 +158,6 @@ static void only_a_clone_reports_a_strategy(void **state)
     };
     dc_autojson json_t *copied = dc_status_make(&f);
 
-    (void)state;
     assert_string_equal(dc_json_str(copied, "strategy"), "copy");
     assert_string_equal(dc_json_str(copied, "strategyReason"), "so it was asked");
     f.facts.strategy = DC_STRATEGY_NONE;
@@ -179,7 +167,7 @@ static void only_a_clone_reports_a_strategy(void **state)
 }
 
 /* The driver is not the cause of a later error. */
-static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state)
+TEST(the_rejecting_driver_is_reported_only_for_its_own_error)
 {
     char message[] = "no answer", driver[] = "csi.example";
     const struct dc_fill_findings fill = {.message = message, .refused_by = driver};
@@ -194,7 +182,6 @@ static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state
                                        .since = "2026-01-31T12:00:00Z"};
     dc_autojson json_t *refused = dc_status_make(&f);
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(refused, "error.refusedBy"), driver);
     report.error = "the source is gone";
     dc_autojson json_t *later = dc_status_make(&f);
@@ -202,28 +189,10 @@ static void the_rejecting_driver_is_reported_only_for_its_own_error(void **state
 }
 
 /* A restored PVC gets a new Population. */
-static void a_population_is_excluded_from_velero_backups(void **state)
+TEST(a_population_is_excluded_from_velero_backups)
 {
     dc_autojson json_t *population = dc_population_make("n", "disk", "u-1");
 
-    (void)state;
     assert_string_equal(dc_json_str(population, "metadata.name"), "disk");
     assert_string_equal(dc_json_label(population, "velero.io/exclude-from-backup"), "true");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_status_shows_the_progress_of_a_running_transfer),
-        cmocka_unit_test(progress_stays_below_100_percent_until_the_data_is_verified),
-        cmocka_unit_test(repeated_failures_at_the_same_offset_are_no_progress),
-        cmocka_unit_test(the_progress_time_advances_only_with_new_data),
-        cmocka_unit_test(progress_follows_the_download_if_the_size_is_unknown),
-        cmocka_unit_test(a_succeeded_population_keeps_its_digest_and_progress),
-        cmocka_unit_test(only_a_clone_reports_a_strategy),
-        cmocka_unit_test(a_population_is_excluded_from_velero_backups),
-        cmocka_unit_test(the_rejecting_driver_is_reported_only_for_its_own_error),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,17 +2,12 @@
 /*
  * claims/sources/probe.c: which Imports are probed, in which order, and their resulting status.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/volume/claim_size.h"
 #include "claims/sources/probe.h"
+#include "lib/test.h"
 #include "observe_fixture.h"
 
 #define NOW "2026-02-01T10:00:00Z"
@@ -47,14 +42,13 @@ static const char *condition(const json_t *object, const char *key)
                                  key);
 }
 
-static void the_status_reports_format_and_required_sizes(void **state)
+TEST(the_status_reports_format_and_required_sizes)
 {
     const struct dc_probe_findings probe = {
         .state = DC_PROBE_OK, .format = "qcow2", .virtual_bytes = 10 * DC_GIB};
     dc_autojson json_t *import = import_of(3);
     dc_autojson json_t *after = with_status(import, &probe, NOW);
 
-    (void)state;
     assert_string_equal(dc_json_str(after, "status.format"), "qcow2");
     assert_true(dc_json_int(after, "status.virtualSize") == (int64_t)(10 * DC_GIB));
     assert_string_equal(dc_json_str(after, "status.size"), "10.0 GiB");
@@ -71,7 +65,7 @@ static void the_status_reports_format_and_required_sizes(void **state)
 }
 
 /* ext4 has one inode for each 16 KiB, and a directory needs one like a file. */
-static void directories_count_towards_the_required_size(void **state)
+TEST(directories_count_towards_the_required_size)
 {
     const struct dc_probe_findings probe = {.state = DC_PROBE_OK,
                                             .format = "files",
@@ -81,12 +75,11 @@ static void directories_count_towards_the_required_size(void **state)
     dc_autojson json_t *import = import_of(3);
     dc_autojson json_t *after = with_status(import, &probe, NOW);
 
-    (void)state;
     assert_true(dc_json_int(after, "status.requiredSize.filesystem") >= INT64_C(76500) * 16384);
 }
 
 /* An ETag is not a digest. */
-static void only_a_registry_image_reports_a_digest(void **state)
+TEST(only_a_registry_image_reports_a_digest)
 {
     const struct {
         char *validator;
@@ -96,7 +89,6 @@ static void only_a_registry_image_reports_a_digest(void **state)
                  true},
                 {(char[]){"\"5f-1\""}, false}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_probe_findings probe = {
             .state = DC_PROBE_OK, .format = "raw", .validator = rows[i].validator};
@@ -118,14 +110,13 @@ static void only_a_registry_image_reports_a_digest(void **state)
 }
 
 /* A thousand PVCs of one Import cause one write. */
-static void an_unchanged_status_is_not_written_again(void **state)
+TEST(an_unchanged_status_is_not_written_again)
 {
     struct dc_probe_findings probe = {
         .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
     dc_autojson json_t *import = import_of(1);
     dc_autojson json_t *after = with_status(import, &probe, NOW);
 
-    (void)state;
     merge(import, after);
     assert_null(with_status(import, &probe, "2026-02-01T11:00:00Z"));
     probe.virtual_bytes++;
@@ -134,13 +125,12 @@ static void an_unchanged_status_is_not_written_again(void **state)
     assert_string_equal(condition(larger, "lastTransitionTime"), NOW); /* still True */
 }
 
-static void a_compressed_image_reports_its_format_but_no_size(void **state)
+TEST(a_compressed_image_reports_its_format_but_no_size)
 {
     const struct dc_probe_findings probe = {.state = DC_PROBE_OK, .format = "gzip"};
     dc_autojson json_t *import = import_of(1);
     dc_autojson json_t *after = with_status(import, &probe, NOW);
 
-    (void)state;
     assert_string_equal(dc_json_str(after, "status.format"), "gzip");
     assert_null(dc_json_at(after, "status.virtualSize"));
     assert_null(dc_json_at(after, "status.size"));
@@ -149,7 +139,7 @@ static void a_compressed_image_reports_its_format_but_no_size(void **state)
 }
 
 /* A changed source clears the results too. */
-static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **state)
+TEST(earlier_results_survive_an_outage_but_not_a_permanent_error)
 {
     const struct dc_probe_findings good = {
         .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
@@ -160,7 +150,6 @@ static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **s
     dc_autojson json_t *import = import_of(1);
     dc_autojson json_t *first = with_status(import, &good, NOW);
 
-    (void)state;
     merge(import, first);
     dc_autojson json_t *away = with_status(import, &bad, "2026-02-01T11:00:00Z");
     assert_string_equal(condition(away, "status"), "False");
@@ -192,7 +181,7 @@ static void earlier_results_survive_an_outage_but_not_a_permanent_error(void **s
 }
 
 /* A new controller repeats only the probes that could not reach their source. */
-static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **state)
+TEST(a_stored_result_is_reused_unless_it_was_a_temporary_error)
 {
 #define PROBED(generation, status, reason)                                      \
     "'status':{'conditions':[{'type':'Probed','observedGeneration':" generation \
@@ -212,7 +201,6 @@ static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **sta
     };
     char text[512];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         (void)snprintf(text, sizeof text, "{'kind':'Import','metadata':{'generation':5},%s}",
                        rows[i].rest);
@@ -223,13 +211,12 @@ static void a_stored_result_is_reused_unless_it_was_a_temporary_error(void **sta
     }
 }
 
-static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
+TEST(slow_sources_do_not_block_probes_of_other_namespaces)
 {
     enum { GREEDY = 200, OTHERS = 3, HALF = DC_PROBES_MAX / 2 };
     static struct dc_entry greedy[GREEDY], others[OTHERS];
     struct dc_probes probes;
 
-    (void)state;
     dc_probes_init(&probes, DC_PROBES_MAX);
     for (size_t i = 0; i < GREEDY; i++) {
         greedy[i].tenant_hash = 1;
@@ -253,7 +240,7 @@ static void slow_sources_do_not_block_probes_of_other_namespaces(void **state)
     assert_false(dc_probes_acquire_slot(&probes, &greedy[GREEDY - 1]));
 }
 
-static void the_pinned_version_of_the_source_is_checked(void **state)
+TEST(the_pinned_version_of_the_source_is_checked)
 {
     static char date[] = "Mon, 01 Jan 2024 00:00:00 GMT", by_etag[] = "\"v 1\" 4096";
     static const struct {
@@ -271,7 +258,6 @@ static void the_pinned_version_of_the_source_is_checked(void **state)
         {"a registry after a restart", "registry", NULL, 1, date},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_probe_findings probe = {.validator = date,
                                                 .version = rows[i].cached_as};
@@ -282,21 +268,4 @@ static void the_pinned_version_of_the_source_is_checked(void **state)
         assert_string_equal(dc_probe_choose_validator(&probe, spec, rows[i].restarts, etag),
                             rows[i].chosen);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_status_reports_format_and_required_sizes),
-        cmocka_unit_test(directories_count_towards_the_required_size),
-        cmocka_unit_test(only_a_registry_image_reports_a_digest),
-        cmocka_unit_test(an_unchanged_status_is_not_written_again),
-        cmocka_unit_test(a_compressed_image_reports_its_format_but_no_size),
-        cmocka_unit_test(earlier_results_survive_an_outage_but_not_a_permanent_error),
-        cmocka_unit_test(a_stored_result_is_reused_unless_it_was_a_temporary_error),
-        cmocka_unit_test(slow_sources_do_not_block_probes_of_other_namespaces),
-        cmocka_unit_test(the_pinned_version_of_the_source_is_checked),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

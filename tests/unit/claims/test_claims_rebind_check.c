@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* claims/apply/rebind_check.c: which live objects stop a rebind. */
 #include "claims/apply/rebind_check.h"
+#include "lib/test.h"
 #include "observe_fixture.h"
 
 #define OBJECT(metadata, spec) "{'metadata':{" metadata "},'spec':{" spec "}}"
@@ -18,9 +19,8 @@
         assert_int_equal(dc_rebind_check_passes(&check, &answer, "pv"), passes);            \
     } while (0)
 
-static void the_pvc_must_still_want_this_volume(void **state)
+TEST(the_pvc_must_still_want_this_volume)
 {
-    (void)state;
     EXPECT(true, FREE, true, DONE, OBJECT(SAME, ""));
     EXPECT(true, FREE, true, DONE, OBJECT(SAME, "'volumeName':'pv'"));
     EXPECT(false, FREE, true, DONE, OBJECT(SAME, "'volumeName':'other'"));
@@ -30,17 +30,15 @@ static void the_pvc_must_still_want_this_volume(void **state)
     EXPECT(false, UNKNOWN, true, DONE, OBJECT(SAME, ""));
 }
 
-static void the_writer_must_be_gone(void **state)
+TEST(the_writer_must_be_gone)
 {
-    (void)state;
     EXPECT(true, GONE, false, NOT_FOUND, "{}");
     EXPECT(false, GONE, false, DONE, OBJECT(DELETED, ""));
     EXPECT(false, GONE, false, DENIED, "{}");
 }
 
-static void the_source_must_be_unchanged(void **state)
+TEST(the_source_must_be_unchanged)
 {
-    (void)state;
     EXPECT(true, UNCHANGED, true, DONE, LIST(SAME));
     EXPECT(false, UNCHANGED, true, DONE, LIST("'uid':'b','generation':1"));
     EXPECT(false, UNCHANGED, true, DONE, LIST("'uid':'a','generation':2"));
@@ -51,15 +49,4 @@ static void the_source_must_be_unchanged(void **state)
     EXPECT(true, UNCHANGED, false, NOT_FOUND, "{}");
     EXPECT(false, UNCHANGED, false, DONE, LIST(SAME));
     EXPECT(false, UNCHANGED, false, DENIED, "{}");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_pvc_must_still_want_this_volume),
-        cmocka_unit_test(the_writer_must_be_gone),
-        cmocka_unit_test(the_source_must_be_unchanged),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

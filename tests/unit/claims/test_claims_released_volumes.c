@@ -3,6 +3,7 @@
 #include "claims/history/handover_queries.h"
 #include "claims/history/released_volumes.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/storage/private_storage.h"
 
 #define UID               "0b0e7a52-4a1c-4d6e-9f00-0123456789ab"
@@ -69,7 +70,7 @@ static void reconcile(struct scene *s)
         scene_add(s, counts[i] == 1, "%s", dc_kept_reasons[i].name);
 }
 
-static void a_released_pv_is_deleted_only_if_it_is_known_to_be_unused(void **state)
+TEST(a_released_pv_is_deleted_only_if_it_is_known_to_be_unused)
 {
     static const struct scene_case rows[] = {
         {"an unused private volume", "", DELETED},
@@ -118,7 +119,6 @@ static void a_released_pv_is_deleted_only_if_it_is_known_to_be_unused(void **sta
         {"an unpopulated PVC named like an export's", IN_USER_NAMESPACE PVC("export-" UID), ""},
     };
 
-    (void)state;
     scene_check("pv={'kind':'PersistentVolume','status':{'phase':'Released'}} "
                 "pv.spec={'storageClassName':'class','persistentVolumeReclaimPolicy':'Retain'} "
                 "pv.spec.csi={'driver':'driver','fsType':'ext4'} "
@@ -126,12 +126,4 @@ static void a_released_pv_is_deleted_only_if_it_is_known_to_be_unused(void **sta
                 "pv@" DC_ANNOTATION_PROVISIONED_BY "=driver class.kind=StorageClass "
                 "driver={'kind':'CSIDriver','spec':{'attachRequired':true}}",
                 rows, DC_LEN(rows), reconcile);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_released_pv_is_deleted_only_if_it_is_known_to_be_unused)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_renewed_url.c - which edits of an Import keep its progress. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "shared/source_spec/renewed_url.h"
 
-static void a_transfer_continues_only_if_just_the_url_signature_changed(void **state)
+TEST(a_transfer_continues_only_if_just_the_url_signature_changed)
 {
     static const struct {
         const char *name;
@@ -28,7 +22,6 @@ static void a_transfer_continues_only_if_just_the_url_signature_changed(void **s
         {"a cached source", "http://h/a?id=1&sig=2", "u", "v", NULL, true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *cache = rows[i].is_cached ? json_object() : NULL;
         dc_autojson json_t *recorded = json_pack(
@@ -49,12 +42,4 @@ static void a_transfer_continues_only_if_just_the_url_signature_changed(void **s
         assert_true(dc_json_text_is(renewed, "spec.http.url", rows[i].url));
         assert_true(dc_json_text_is(renewed, "validator", "v"));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_transfer_continues_only_if_just_the_url_signature_changed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "claims/history/replaced_volumes.h"
 #include "claims/history/reused_volumes.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "runtime/cache_names.h"
 #include "runtime/process/runtime.h"
@@ -135,6 +136,8 @@ static const struct scene_case only_a_pv_that_was_given_up_is_freed[] = {
     {"Decant is being uninstalled", GIVEN_UP("Deleted") "uninstalling=true", ""},
 };
 
+SCENE_TEST(only_a_pv_that_was_given_up_is_freed, REPLACED, judge);
+
 static const struct scene_case nothing_may_depend_on_its_storage[] = {
     {"its own policy is Retain", "pv@" DC_ANNOTATION_RECLAIM_POLICY "=Retain",
      STAYS("Retained")},
@@ -166,6 +169,8 @@ static const struct scene_case nothing_may_depend_on_its_storage[] = {
     {"their CRD was removed", CSI "lacks_crd=true " REASON("HasSnapshots"), ""},
 };
 
+SCENE_TEST(nothing_may_depend_on_its_storage, REPLACED GIVEN_UP("Expired"), judge);
+
 static const struct scene_case the_agents_must_know_of_no_reuse[] = {
     {"they know of one", "record=pv/reuse-0", STAYS("MaybeUsed")},
     {"even if the user gives it up", "record=pv/reuse-0 watched=true " GIVEN_UP("Deleted"),
@@ -190,6 +195,8 @@ static const struct scene_case the_agents_must_know_of_no_reuse[] = {
      FOR_NOW("MaybeUsed", "Expired") " " WAITS},
     {"none, but the user gives it up", "agents=none " GIVEN_UP("Deleted"), FREES},
 };
+
+SCENE_TEST(the_agents_must_know_of_no_reuse, REPLACED GIVEN_UP("Expired"), judge);
 
 /* --- Recording a reuse --- */
 
@@ -269,15 +276,5 @@ static const struct scene_case a_reuse_counts_once_an_agent_has_stored_it[] = {
     {"Decant is being uninstalled", "uninstalling=true", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_a_pv_that_was_given_up_is_freed, REPLACED, judge),
-        SCENE_TABLE(nothing_may_depend_on_its_storage, REPLACED GIVEN_UP("Expired"), judge),
-        SCENE_TABLE(the_agents_must_know_of_no_reuse, REPLACED GIVEN_UP("Expired"), judge),
-        SCENE_TABLE(a_reuse_counts_once_an_agent_has_stored_it,
-                    REPLACED CSI "pv.spec.claimRef.uid=null ", record),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_reuse_counts_once_an_agent_has_stored_it,
+           REPLACED CSI "pv.spec.claimRef.uid=null ", record);

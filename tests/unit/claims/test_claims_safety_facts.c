@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The facts about fencing, routes and PVs that the plan's safety rules rely on. */
+#include "lib/test.h"
 #include "observe/route_record.h"
 #include "observe/source_writes.h"
 #include "observe/writer.h"
@@ -35,9 +36,8 @@
 #define BY_POD        RECORD(DC_ANNOTATION_MODE, "worker")
 #define POD_RAN       BY_POD, RECORD(DC_ANNOTATION_WRITER_NODE, "node-1")
 
-static void a_lost_writer_is_fenced_only_by_an_exclusive_disk(void **state)
+TEST(a_lost_writer_is_fenced_only_by_an_exclusive_disk)
 {
-    (void)state;
     EXPECT(!o->writer.lost, TAINT("unreachable"));
     EXPECT(o->writer.lost, TAINT("out-of-service"));
     EXPECT(!o->writer.lost, POD_RAN);
@@ -69,9 +69,8 @@ static void put_worker(struct observe_world *w, const char *phase, const char *c
 #define FILL(status, uid, generation) \
     dc_fill_reset_for_retry(&w->e->fill, uid, generation), w->e->fill.state = DC_FILL_##status
 
-static void only_current_reports_count(void **state)
+TEST(only_current_reports_count)
 {
-    (void)state;
     EXPECT(o->writer.exited, POD_RAN, put_worker(w, "Failed", "terminated"));
     EXPECT(!o->writer.exited, POD_RAN, put_worker(w, "Failed", "running"));
     EXPECT(!o->writer.exited, POD_RAN, put_worker(w, "Running", "terminated"));
@@ -96,9 +95,8 @@ static void only_current_reports_count(void **state)
      o->temporary_pvc.route.storage == DC_STORAGE_##st)
 #define FILESYSTEM EDIT_VOLUME("{'spec':{'volumeMode':'Filesystem'}}")
 
-static void storage_is_private_only_on_evidence(void **state)
+TEST(storage_is_private_only_on_evidence)
 {
-    (void)state;
     EXPECT(ROUTE(PROXY, TWO_WORKERS, SHARED),
            RECORD(DC_ANNOTATION_ROUTE, "proxy/workers/shared"));
     EXPECT(ROUTE(STATIC, WORKER_WITH_READER, SHARED),
@@ -141,18 +139,16 @@ static void storage_is_private_only_on_evidence(void **state)
     RECORD(DC_ANNOTATION_ROUTE, route), FILESYSTEM, \
         EDIT_VOLUME("{'spec':{'csi':{'fsType':'ext4'}}}")
 
-static void an_attached_disk_is_private(void **state)
+TEST(an_attached_disk_is_private)
 {
-    (void)state;
     EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), EXT4("provisioned/agent/unknown"), ATTACHES);
     EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN), EXT4("provisioned/agent/unknown"));
     EXPECT(ROUTE(PROVISIONED, AGENT, SHARED), EXT4("provisioned/agent/shared"), ATTACHES);
     EXPECT(ROUTE(STATIC, AGENT, UNKNOWN), EXT4("static/agent/unknown"), ATTACHES);
 }
 
-static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
+TEST(a_volume_is_ours_and_populated_only_on_evidence)
 {
-    (void)state;
     EXPECT(!o->volume.foreign && !o->volume.kept && !o->volume.retain && !o->volume.populated,
            (void)0);
     EXPECT(!o->temporary_pvc.ours, EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_CLAIM_UID, "u-2")));
@@ -180,9 +176,8 @@ static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
             "{'spec':{'persistentVolumeReclaimPolicy':'Retain','claimRef':{'namespace':'" ns \
             "','name':'" name "','uid':'" uid "'}}}")
 
-static void a_static_volume_is_reused_only_after_our_own_attempt(void **state)
+TEST(a_static_volume_is_reused_only_after_our_own_attempt)
 {
-    (void)state;
     EXPECT(o->volume.reusable, RELEASED_BY("hidden", "prime-u-1", "p-0"));
     EXPECT(!o->volume.reusable, RELEASED_BY("hidden", "prime-u-1", "p-1"));
     EXPECT(!o->volume.reusable, RELEASED_BY("hidden", "prime-u-2", "p-0"));
@@ -207,9 +202,8 @@ static bool may_source_be_written(struct observe_world *w, struct dc_observation
                   "{'metadata':{'namespace':'ns','name':'op','uid':'op-1'}," \
                   "'status':{'volumes':[{'copyName':'" copy "'}]}}")
 
-static void only_a_copy_that_its_operation_lists_is_fenced(void **state)
+TEST(only_a_copy_that_its_operation_lists_is_fenced)
 {
-    (void)state;
     EXPECT(may_source_be_written(w, &s), (void)o);
     EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"));
     EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"),
@@ -218,19 +212,4 @@ static void only_a_copy_that_its_operation_lists_is_fenced(void **state)
            OPERATION(DC_KUBE_WORKLOADRESTORE, "disk"));
     EXPECT(!may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadSnapshot"),
            OPERATION(DC_KUBE_WORKLOADSNAPSHOT, "disk"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lost_writer_is_fenced_only_by_an_exclusive_disk),
-        cmocka_unit_test(only_current_reports_count),
-        cmocka_unit_test(a_static_volume_is_reused_only_after_our_own_attempt),
-        cmocka_unit_test(only_a_copy_that_its_operation_lists_is_fenced),
-        cmocka_unit_test(an_attached_disk_is_private),
-        cmocka_unit_test(storage_is_private_only_on_evidence),
-        cmocka_unit_test(a_volume_is_ours_and_populated_only_on_evidence),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,18 +2,13 @@
 /*
  * unit/claims/test_claims_source.c - how Import specs are validated, read and passed to agents.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "lib/test.h"
 #include "shared/source_spec/source_spec.h"
 
 static json_t *parse(const char *text)
@@ -49,7 +44,7 @@ static void check_rows(const struct check_row *rows, size_t n)
     }
 }
 
-static void invalid_import_specs_are_rejected_with_their_reason(void **state)
+TEST(invalid_import_specs_are_rejected_with_their_reason)
 {
     static const struct check_row rows[] = {
         {"{'http':{'url':'http://h/a'}}", DC_OK, ""},
@@ -117,11 +112,10 @@ static void invalid_import_specs_are_rejected_with_their_reason(void **state)
         {"{'http':{'url':'http://h/a','extraHeaders':['X-A: 1','hosts: b']}}", DC_OK, ""},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void invalid_spec_folders_are_rejected(void **state)
+TEST(invalid_spec_folders_are_rejected)
 {
     static const struct check_row rows[] = {
         {"{'contentType':'files','folders':[{'name':'a','s3':{'url':'s3://b'}}]}", DC_OK, ""},
@@ -136,11 +130,10 @@ static void invalid_spec_folders_are_rejected(void **state)
          DC_BAD_INPUT, "contains a user name"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void invalid_clone_specs_are_rejected(void **state)
+TEST(invalid_clone_specs_are_rejected)
 {
     static const struct {
         const char *spec, *wrong;
@@ -155,7 +148,6 @@ static void invalid_clone_specs_are_rejected(void **state)
         {"{}", "spec.source.kind"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         dc_autojson json_t *spec = parse(rows[i].spec);
         struct dc_err err = {0};
@@ -167,12 +159,11 @@ static void invalid_clone_specs_are_rejected(void **state)
     }
 }
 
-static void unknown_kinds_and_invalid_uploads_are_rejected(void **state)
+TEST(unknown_kinds_and_invalid_uploads_are_rejected)
 {
     dc_autojson json_t *spec = parse("{}");
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_source_check("Other", spec, true, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "Other"));
@@ -190,7 +181,7 @@ static void unknown_kinds_and_invalid_uploads_are_rejected(void **state)
     assert_int_equal(dc_source_check("Upload", archive, false, &err), 0);
 }
 
-static void the_content_type_reaches_the_agent_request(void **state)
+TEST(the_content_type_reaches_the_agent_request)
 {
     dc_autojson json_t *blank = parse("{\"blank\":{}}");
     dc_autojson json_t *archive =
@@ -198,7 +189,6 @@ static void the_content_type_reaches_the_agent_request(void **state)
     const struct dc_credentials none = {0};
     struct dc_source_message m = {0};
 
-    (void)state;
     dc_autojson json_t *unknown = json_pack("{s{ss}}", "ftp", "url", "ftp://host/disk");
     dc_source_message(unknown, &none, NULL, &m);
     assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET);
@@ -220,7 +210,7 @@ static void the_content_type_reaches_the_agent_request(void **state)
 
 #define INSECURE(hosts) "{\"spec\":{\"insecureRegistries\":[" hosts "]}}"
 
-static void only_an_administrator_can_allow_a_registry_without_tls(void **state)
+TEST(only_an_administrator_can_allow_a_registry_without_tls)
 {
     static const struct {
         const char *given, *config, *tls;
@@ -237,7 +227,6 @@ static void only_an_administrator_can_allow_a_registry_without_tls(void **state)
     struct dc_source_message m = {0};
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 2);
     assert_string_equal(needs[0].name, "s");
     assert_string_equal(needs[0].image, "docker://r.example:5000/a:1");
@@ -261,7 +250,7 @@ static void only_an_administrator_can_allow_a_registry_without_tls(void **state)
     }
 }
 
-static void the_import_proxy_and_its_ca_are_used(void **state)
+TEST(the_import_proxy_and_its_ca_are_used)
 {
     dc_autojson json_t *config =
         parse("{\"spec\":{\"importProxy\":{\"HTTPProxy\":\"http://p:1\",\"HTTPSProxy\":"
@@ -274,7 +263,6 @@ static void the_import_proxy_and_its_ca_are_used(void **state)
     struct dc_source_message m = {0};
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
-    (void)state;
     assert_int_equal(dc_add_proxy_ca_ref(dc_import_proxy(config, web), "ours", needs, 0), 1);
     assert_string_equal(needs[0].name, "ca");
     assert_string_equal(needs[0].ns, "ours");
@@ -291,7 +279,7 @@ static void the_import_proxy_and_its_ca_are_used(void **state)
 }
 
 /* An agent keeps the system's CAs only if the source has none of its own. */
-static void the_system_cas_are_kept_if_requested(void **state)
+TEST(the_system_cas_are_kept_if_requested)
 {
     dc_autojson json_t *spec =
         json_pack("{sb s{ss}}", "trustSystemCAs", true, "http", "url", "https://h/a");
@@ -302,7 +290,6 @@ static void the_system_cas_are_kept_if_requested(void **state)
     DC_AUTO(dc_credentials_done) struct dc_credentials c = {.ca_pem = strdup("OWN")};
     struct dc_source_message m = {0};
 
-    (void)state;
     dc_source_message(spec, &c, NULL, &m);
     assert_string_equal(m.http.ca_bundle, "");
     assert_string_equal(m.source.connection->proxy_ca_bundle, "OWN");
@@ -316,7 +303,7 @@ static void the_system_cas_are_kept_if_requested(void **state)
     assert_null(strstr(m.connection.proxy_ca_bundle, "OWN"));
 }
 
-static void backups_accept_temporary_credentials(void **state)
+TEST(backups_accept_temporary_credentials)
 {
     dc_autojson json_t *spec = parse("{\"backup\":{\"url\":\"s3://b\",\"secretRef\":\"s\"}}");
     dc_autojson json_t *secret =
@@ -327,7 +314,6 @@ static void backups_accept_temporary_credentials(void **state)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
@@ -336,7 +322,7 @@ static void backups_accept_temporary_credentials(void **state)
     dc_credentials_done(&c);
 }
 
-static void alternative_key_names_in_secrets_are_accepted(void **state)
+TEST(alternative_key_names_in_secrets_are_accepted)
 {
     static const char *const names[][3] = {
         {"username", "password", "sessionToken"},
@@ -344,7 +330,6 @@ static void alternative_key_names_in_secrets_are_accepted(void **state)
     const struct dc_credential_ref need = {
         .kind = DC_NEEDS_CREDENTIALS, .name = "s", .is_s3 = true};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(names); i++) {
         dc_autojson json_t *secret =
             json_pack("{s{ss ss ss}}", "data", names[i][0], "bWU=", names[i][1],
@@ -361,7 +346,7 @@ static void alternative_key_names_in_secrets_are_accepted(void **state)
 }
 
 /* It is sent as an HTTP source with a rewritten URL. */
-static void an_s3_source_gets_its_credentials_and_ca(void **state)
+TEST(an_s3_source_gets_its_credentials_and_ca)
 {
     dc_autojson json_t *spec =
         parse("{\"s3\":{\"url\":\"http://h:9000/b/k\",\"secretRef\":\"s\","
@@ -374,7 +359,6 @@ static void an_s3_source_gets_its_credentials_and_ca(void **state)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 2);
     assert_int_equal(needs[1].kind, DC_NEEDS_CA);
     assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
@@ -391,7 +375,7 @@ static void an_s3_source_gets_its_credentials_and_ca(void **state)
     assert_non_null(strstr(err.msg, "spec.s3.secretRef"));
 }
 
-static void a_hugging_face_source_gets_its_token_and_imports_files(void **state)
+TEST(a_hugging_face_source_gets_its_token_and_imports_files)
 {
     dc_autojson json_t *spec = parse("{\"contentType\":\"files\",\"huggingFace\":{\"url\":\"hf:"
                                      "//o/n\",\"secretRef\":\"s\",\"layout\":\"hubCache\","
@@ -405,7 +389,6 @@ static void a_hugging_face_source_gets_its_token_and_imports_files(void **state)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_source_check("Import", spec, false, &err), 0);
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
@@ -425,7 +408,7 @@ static void a_hugging_face_source_gets_its_token_and_imports_files(void **state)
     assert_int_equal(dc_source_check("Upload", spec, false, &err), -1);
 }
 
-static void a_gcs_source_gets_its_service_account_key(void **state)
+TEST(a_gcs_source_gets_its_service_account_key)
 {
     dc_autojson json_t *spec = parse("{\"gcs\":{\"url\":\"gs://b/o\",\"secretRef\":\"s\"}}");
     dc_autojson json_t *secret = parse("{\"data\":{\"credentials.json\":\"e30=\"}}");
@@ -435,7 +418,6 @@ static void a_gcs_source_gets_its_service_account_key(void **state)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
@@ -452,13 +434,12 @@ static const char full_spec[] =
     "a\",\"disk\":\"b.img\",\"secretRef\":\"login\",\"certConfigMap\":\"ca\","
     "\"extraHeaders\":[\"A: 1\"],\"secretExtraHeaders\":[\"h1\",\"h2\"]}}";
 
-static void all_secrets_and_config_maps_of_a_source_are_listed(void **state)
+TEST(all_secrets_and_config_maps_of_a_source_are_listed)
 {
     dc_autojson json_t *spec = parse(full_spec);
     dc_autojson json_t *plain = parse("{\"http\":{\"url\":\"http://h/a\"}}");
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(plain, needs), 0);
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 4);
     assert_int_equal(needs[0].kind, DC_NEEDS_CREDENTIALS);
@@ -478,7 +459,7 @@ static void all_secrets_and_config_maps_of_a_source_are_listed(void **state)
 
 #define PEM "-----BEGIN CERTIFICATE-----\\nAA==\\n-----END CERTIFICATE-----\\n"
 
-static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
+TEST(secrets_and_config_maps_are_decoded_or_rejected)
 {
     static const struct {
         enum dc_credential_ref_kind need;
@@ -512,7 +493,6 @@ static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
         {DC_NEEDS_PUBLISH, "{\"data\":{\"k\":\"gICA\"}}", DC_BAD_INPUT, "ns/obj"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_credential_ref need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
         dc_autojson json_t *object = parse(rows[i].object);
@@ -529,7 +509,7 @@ static void secrets_and_config_maps_are_decoded_or_rejected(void **state)
 }
 
 /* A Secret can have 1 MiB, and kubelet would pass on all of it. */
-static void oversized_secret_values_are_rejected(void **state)
+TEST(oversized_secret_values_are_rejected)
 {
     static const struct {
         enum dc_credential_ref_kind need;
@@ -542,7 +522,6 @@ static void oversized_secret_values_are_rejected(void **state)
         {DC_NEEDS_CREDENTIALS, 1 << 20, "key secretKey: its size is 1.00 MiB; limit: 64.0 KiB"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_credential_ref need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
         size_t digits = (rows[i].bytes + 2) / 3 * 4, pad = (3 - rows[i].bytes % 3) % 3;
@@ -565,7 +544,7 @@ static void oversized_secret_values_are_rejected(void **state)
     }
 }
 
-static void an_http_source_is_converted_to_an_agent_request(void **state)
+TEST(an_http_source_is_converted_to_an_agent_request)
 {
     dc_autojson json_t *spec = parse(full_spec);
     dc_autojson json_t *login =
@@ -575,7 +554,6 @@ static void an_http_source_is_converted_to_an_agent_request(void **state)
     struct dc_credentials c = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_credentials_read_object(
                          &c,
                          &(struct dc_credential_ref){.kind = DC_NEEDS_CREDENTIALS, .name = "l"},
@@ -600,7 +578,7 @@ static void an_http_source_is_converted_to_an_agent_request(void **state)
     assert_int_equal(c.n_headers, 0);
 }
 
-static void each_entry_of_spec_folders_gets_only_its_own_secret(void **state)
+TEST(each_entry_of_spec_folders_gets_only_its_own_secret)
 {
     dc_autojson json_t *spec = parse(
         "{\"contentType\":\"files\",\"folders\":[{\"name\":\"a\",\"s3\":{\"url\":\"s3://b\"}},"
@@ -613,7 +591,6 @@ static void each_entry_of_spec_folders_gets_only_its_own_secret(void **state)
     struct dc_directory_messages storage;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
@@ -626,7 +603,7 @@ static void each_entry_of_spec_folders_gets_only_its_own_secret(void **state)
     assert_string_equal(m.files.folders[1]->source->files->include[0], "x");
 }
 
-static void an_nbd_source_gets_its_ca(void **state)
+TEST(an_nbd_source_gets_its_ca)
 {
     dc_autojson json_t *spec =
         parse("{\"nbd\":{\"url\":\" nbds://h/a\",\"certConfigMap\":\"ca\"}}");
@@ -634,7 +611,6 @@ static void an_nbd_source_gets_its_ca(void **state)
     struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_source_message m = {0};
 
-    (void)state;
     assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(needs[0].kind, DC_NEEDS_CA);
     assert_string_equal(needs[0].field, "spec.nbd");
@@ -645,7 +621,7 @@ static void an_nbd_source_gets_its_ca(void **state)
 }
 
 /* A system's bundle has 220 KiB, and a company adds its own CAs. */
-static void a_ca_bundle_may_have_up_to_512_kib(void **state)
+TEST(a_ca_bundle_may_have_up_to_512_kib)
 {
     static const struct {
         size_t kib;
@@ -653,7 +629,6 @@ static void a_ca_bundle_may_have_up_to_512_kib(void **state)
     } rows[] = {{300, 0}, {500, 0}, {600, -1}};
     static const char pem[] = "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n";
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autobuf struct dc_buf all = DC_BUF(1 << 20);
         struct dc_credentials c = {0};
@@ -669,32 +644,4 @@ static void a_ca_bundle_may_have_up_to_512_kib(void **state)
         assert_true(rows[i].rc == 0 || strstr(err.msg, "limit: 512 KiB"));
         dc_credentials_done(&c);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_ca_bundle_may_have_up_to_512_kib),
-        cmocka_unit_test(invalid_import_specs_are_rejected_with_their_reason),
-        cmocka_unit_test(invalid_clone_specs_are_rejected),
-        cmocka_unit_test(unknown_kinds_and_invalid_uploads_are_rejected),
-        cmocka_unit_test(the_content_type_reaches_the_agent_request),
-        cmocka_unit_test(only_an_administrator_can_allow_a_registry_without_tls),
-        cmocka_unit_test(the_import_proxy_and_its_ca_are_used),
-        cmocka_unit_test(the_system_cas_are_kept_if_requested),
-        cmocka_unit_test(an_s3_source_gets_its_credentials_and_ca),
-        cmocka_unit_test(alternative_key_names_in_secrets_are_accepted),
-        cmocka_unit_test(backups_accept_temporary_credentials),
-        cmocka_unit_test(a_gcs_source_gets_its_service_account_key),
-        cmocka_unit_test(all_secrets_and_config_maps_of_a_source_are_listed),
-        cmocka_unit_test(secrets_and_config_maps_are_decoded_or_rejected),
-        cmocka_unit_test(invalid_spec_folders_are_rejected),
-        cmocka_unit_test(each_entry_of_spec_folders_gets_only_its_own_secret),
-        cmocka_unit_test(an_nbd_source_gets_its_ca),
-        cmocka_unit_test(an_http_source_is_converted_to_an_agent_request),
-        cmocka_unit_test(oversized_secret_values_are_rejected),
-        cmocka_unit_test(a_hugging_face_source_gets_its_token_and_imports_files),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,18 +3,13 @@
  * unit/claims/test_claims_temporary_pvc.c - the manifest of the temporary PVC, and the patches
  * with their preconditions.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "claims/apply/temporary_pvc.h"
+#include "lib/test.h"
 #include "runtime/names.h"
 #include "shared/worker_pod/worker_pod.h"
 
@@ -66,11 +61,10 @@ static json_t *make(const char *node)
     return make_for(parse(claim_text), node);
 }
 
-static void the_temporary_pvc_has_no_data_source_and_no_user_labels(void **state)
+TEST(the_temporary_pvc_has_no_data_source_and_no_user_labels)
 {
     dc_autojson json_t *p = make("");
 
-    (void)state;
     assert_string_equal(dc_json_str(p, "metadata.name"), "prime-u-1");
     assert_string_equal(dc_json_str(p, "metadata.namespace"), "hidden");
     assert_true(dc_is_temporary_pvc(p, "hidden"));
@@ -92,7 +86,7 @@ static void the_temporary_pvc_has_no_data_source_and_no_user_labels(void **state
 }
 
 /* local-path copies the text of the request into the PV, where users see it. */
-static void the_requested_size_has_a_unit(void **state)
+TEST(the_requested_size_has_a_unit)
 {
     dc_autojson json_t *claim = parse(claim_text), *source = parse(source_text), *pvc = NULL;
     const struct dc_temporary_pvc_spec spec = {
@@ -105,7 +99,6 @@ static void the_requested_size_has_a_unit(void **state)
         .bytes = 134217728};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_temporary_pvc_make(&spec, &pvc, &err), 0);
     assert_string_equal(dc_json_str(pvc, "spec.resources.requests.storage"), "128Mi");
 }
@@ -122,7 +115,7 @@ static json_t *with_modes(const char *one, const char *other)
 }
 
 /* A read-only volume has to be written once. All other access modes are unchanged. */
-static void a_read_only_pvc_is_populated_through_a_writable_one(void **state)
+TEST(a_read_only_pvc_is_populated_through_a_writable_one)
 {
     static const struct {
         const char *asked[2], *first;
@@ -134,7 +127,6 @@ static void a_read_only_pvc_is_populated_through_a_writable_one(void **state)
         {{"ReadOnlyMany", "ReadWriteMany"}, "ReadOnlyMany", 2},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         json_t *claim = with_modes(rows[i].asked[0], rows[i].asked[1]);
         dc_autojson json_t *p = make_for(claim, "");
@@ -145,17 +137,16 @@ static void a_read_only_pvc_is_populated_through_a_writable_one(void **state)
     }
 }
 
-static void the_chosen_node_is_recorded_in_annotations(void **state)
+TEST(the_chosen_node_is_recorded_in_annotations)
 {
     dc_autojson json_t *p = make("node-1");
 
-    (void)state;
     assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_SELECTED_NODE), "node-1");
     assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_NODE), "node-1");
     assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_GENERATION), "1");
 }
 
-static void the_source_annotation_is_read_back_or_rejected(void **state)
+TEST(the_source_annotation_is_read_back_or_rejected)
 {
     dc_autojson json_t *p = make("");
     dc_autojson json_t *bad =
@@ -164,7 +155,6 @@ static void the_source_annotation_is_read_back_or_rejected(void **state)
     dc_autojson json_t *used = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_temporary_pvc_source(p, &used, &err), 0);
     assert_string_equal(dc_json_str(used, "uid"), "s-1");
     assert_int_equal(dc_json_int(used, "generation"), 3);
@@ -191,7 +181,7 @@ static const json_t *op(const json_t *patch, const char *name, const char *path)
 
 #define NOTE(key) "/metadata/annotations/populator.cdi.kubevirt.io~1" key
 
-static void the_rebind_patch_is_guarded_and_sets_the_users_access_modes(void **state)
+TEST(the_rebind_patch_is_guarded_and_sets_the_users_access_modes)
 {
     dc_autojson json_t *claim = parse(claim_text);
     dc_autojson json_t *hidden =
@@ -207,7 +197,6 @@ static void the_rebind_patch_is_guarded_and_sets_the_users_access_modes(void **s
     const struct dc_permit unused = {.uid = dc_uid(volume), .may_delete = true};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_volume_rebind(volume, hidden, claim, unused, &patch, &err), 0);
     assert_string_equal(dc_json_str(op(patch, "test", "/metadata/resourceVersion"), "value"),
                         "7");
@@ -247,7 +236,7 @@ static void the_rebind_patch_is_guarded_and_sets_the_users_access_modes(void **s
                         "ReadOnlyMany");
 }
 
-static void attempts_and_their_results_are_recorded_with_guarded_patches(void **state)
+TEST(attempts_and_their_results_are_recorded_with_guarded_patches)
 {
     dc_autojson json_t *p = make("node-1");
     dc_autojson json_t *fill = NULL;
@@ -255,7 +244,6 @@ static void attempts_and_their_results_are_recorded_with_guarded_patches(void **
     dc_autojson json_t *failed = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     dc_autojson json_t *release = NULL, *early = NULL, *freed = NULL;
     dc_autojson json_t *unfilled = make("");
 
@@ -356,7 +344,7 @@ static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
 }
 
 /* Their positions in the list do not matter. */
-static void releasing_removes_our_finalizer_and_pvc_protection_only(void **state)
+TEST(releasing_removes_our_finalizer_and_pvc_protection_only)
 {
     static const char *const rows[][3] = {
         {DC_PROTECTION_FINALIZER, DC_TEMPORARY_PVC_FINALIZER, "x/y"},
@@ -364,7 +352,6 @@ static void releasing_removes_our_finalizer_and_pvc_protection_only(void **state
         {"x/y", DC_TEMPORARY_PVC_FINALIZER},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *p = make("node-1"), *patch = NULL;
         json_t *list = json_array();
@@ -383,11 +370,10 @@ static void releasing_removes_our_finalizer_and_pvc_protection_only(void **state
 }
 
 /* Names have 253 bytes at most, and namespaces 63. */
-static void a_long_pvc_name_is_truncated_for_display(void **state)
+TEST(a_long_pvc_name_is_truncated_for_display)
 {
     char ns[64], name[254], text[DC_CLAIM_TEXT_SIZE];
 
-    (void)state;
     assert_string_equal(dc_claim_text("ns", "disk", text), "ns/disk");
     memset(ns, 'n', sizeof ns - 1);
     memset(name, 'c', sizeof name - 1);
@@ -401,7 +387,7 @@ static void a_long_pvc_name_is_truncated_for_display(void **state)
 }
 
 /* kubectl's last-applied manifest still has the field that the API server dropped. */
-static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **state)
+TEST(a_dropped_data_source_is_found_in_the_last_applied_manifest)
 {
 #define NAMED(group) "{\"spec\":{\"dataSource\":{\"apiGroup\":\"" group "\"}}}"
 #define ABROAD(group, ns) \
@@ -430,7 +416,6 @@ static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **s
          DC_DROPPED_NOTHING},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = json_pack("{s{s{}}s{}}", "metadata", "annotations", "spec");
 
@@ -446,7 +431,7 @@ static void a_dropped_data_source_is_found_in_the_last_applied_manifest(void **s
 }
 
 /* Without kubectl apply there is no such manifest, but managedFields lists the field. */
-static void a_dropped_data_source_is_found_in_managed_fields(void **state)
+TEST(a_dropped_data_source_is_found_in_managed_fields)
 {
     static const struct {
         const char *name;
@@ -467,7 +452,6 @@ static void a_dropped_data_source_is_found_in_managed_fields(void **state)
          NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim =
             json_pack("{s{s{}so}so}", "metadata", "annotations", "managedFields",
@@ -481,13 +465,12 @@ static void a_dropped_data_source_is_found_in_managed_fields(void **state)
     }
 }
 
-static void finalizer_patches_test_the_uid_of_the_pvc(void **state)
+TEST(finalizer_patches_test_the_uid_of_the_pvc)
 {
     dc_autojson json_t *claim = parse(claim_text);
     dc_autojson json_t *on = NULL, *off = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_claim_add_finalizer(claim, &on, &err), 0);
     assert_string_equal(dc_json_str(op(on, "test", "/metadata/uid"), "value"), "u-1");
     json_object_set_new(json_object_get(claim, "metadata"), "finalizers",
@@ -499,12 +482,11 @@ static void finalizer_patches_test_the_uid_of_the_pvc(void **state)
     assert_non_null(op(off, "remove", "/metadata/finalizers/1"));
 }
 
-static void long_names_are_shortened_to_valid_label_values(void **state)
+TEST(long_names_are_shortened_to_valid_label_values)
 {
     char label[DC_LABEL_SIZE], other[DC_LABEL_SIZE];
     char name[101];
 
-    (void)state;
     assert_string_equal(dc_label_value("disk", label), "disk");
     memset(name, 'a', 100);
     name[100] = '\0';
@@ -515,25 +497,4 @@ static void long_names_are_shortened_to_valid_label_values(void **state)
     memset(name + 40, '.', 20); /* A label value must not have a dot before its last part. */
     dc_label_value(name, label);
     assert_null(strstr(label, ".-"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_temporary_pvc_has_no_data_source_and_no_user_labels),
-        cmocka_unit_test(the_requested_size_has_a_unit),
-        cmocka_unit_test(the_chosen_node_is_recorded_in_annotations),
-        cmocka_unit_test(a_read_only_pvc_is_populated_through_a_writable_one),
-        cmocka_unit_test(the_source_annotation_is_read_back_or_rejected),
-        cmocka_unit_test(the_rebind_patch_is_guarded_and_sets_the_users_access_modes),
-        cmocka_unit_test(attempts_and_their_results_are_recorded_with_guarded_patches),
-        cmocka_unit_test(releasing_removes_our_finalizer_and_pvc_protection_only),
-        cmocka_unit_test(long_names_are_shortened_to_valid_label_values),
-        cmocka_unit_test(a_long_pvc_name_is_truncated_for_display),
-        cmocka_unit_test(a_dropped_data_source_is_found_in_the_last_applied_manifest),
-        cmocka_unit_test(a_dropped_data_source_is_found_in_managed_fields),
-        cmocka_unit_test(finalizer_patches_test_the_uid_of_the_pvc),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

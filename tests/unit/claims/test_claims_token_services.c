@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_token_services.c - which service gets the token for a store, and with which audience. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "kube/token.h"
+#include "lib/test.h"
 #include "shared/source_spec/token_services.h"
 
 #define PROVIDER \
@@ -25,19 +21,18 @@ static int find(const struct dc_token_services *s, const char *kind, const char 
     return dc_token_service_find(s, spec, ret, &err);
 }
 
-static void the_url_of_backups_is_treated_as_a_prefix(void **state)
+TEST(the_url_of_backups_is_treated_as_a_prefix)
 {
     static const struct dc_token_services s = {
         .s3 = {.item = {"https://aws.example.org"}, .n = 1}};
     struct dc_token_service found;
 
-    (void)state;
     assert_int_equal(find(&s, "backup", "s3://vault", &found), 0);
     assert_int_equal(find(&s, "backup", "s3://vault/db", &found), 0);
     assert_string_equal(found.url, "https://aws.example.org");
 }
 
-static void finds_the_service_of_a_store(void **state)
+TEST(finds_the_service_of_a_store)
 {
     static const struct dc_token_services s = {
         .s3 = {.item = {"https://s3.example.org:9000=https://one.example.org",
@@ -63,7 +58,6 @@ static void finds_the_service_of_a_store(void **state)
     };
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_token_services_check(&s, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_token_service found;
@@ -78,12 +72,11 @@ static void finds_the_service_of_a_store(void **state)
     }
 }
 
-static void finds_the_audience_for_google(void **state)
+TEST(finds_the_audience_for_google)
 {
     struct dc_token_services s = {0};
     struct dc_token_service found;
 
-    (void)state;
     assert_int_equal(find(&s, "gcs", "gs://images/a", &found), -1);
     s.google = PROVIDER;
     assert_int_equal(find(&s, "gcs", "https://storage.cloud.google.com/images/a", &found), 0);
@@ -94,7 +87,7 @@ static void finds_the_audience_for_google(void **state)
     assert_string_equal(found.audience, "shop.svc.id.goog");
 }
 
-static void invalid_token_service_options_are_rejected(void **state)
+TEST(invalid_token_service_options_are_rejected)
 {
     static const char *const s3[] = {"",
                                      "sts.example.org",
@@ -110,7 +103,6 @@ static void invalid_token_service_options_are_rejected(void **state)
                                          "identitynamespace:shop.svc.id.goog"};
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(s3); i++) {
         const struct dc_token_services s = {.s3 = {.item = {s3[i]}, .n = 1}};
 
@@ -132,25 +124,11 @@ static bool is_for_aws(const char *token)
                                       "sts.amazonaws.com");
 }
 
-static void knows_the_audiences_of_the_api_server(void **state)
+TEST(knows_the_audiences_of_the_api_server)
 {
-    (void)state;
     /* {"aud":["api??>","sts.amazonaws.com"]}, {"aud":"sts.amazonaws.com"}, {"aud":["api"]} */
     assert_true(is_for_aws("e30.eyJhdWQiOlsiYXBpPz8-Iiwic3RzLmFtYXpvbmF3cy5jb20iXX0.x"));
     assert_true(is_for_aws("e30.eyJhdWQiOiJzdHMuYW1hem9uYXdzLmNvbSJ9.x"));
     assert_false(is_for_aws("e30.eyJhdWQiOlsiYXBpIl19.x"));
     assert_false(is_for_aws("e30.!.x") || is_for_aws("opaque") || is_for_aws(NULL));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(finds_the_service_of_a_store),
-        cmocka_unit_test(the_url_of_backups_is_treated_as_a_prefix),
-        cmocka_unit_test(finds_the_audience_for_google),
-        cmocka_unit_test(invalid_token_service_options_are_rejected),
-        cmocka_unit_test(knows_the_audiences_of_the_api_server),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

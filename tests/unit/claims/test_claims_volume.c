@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* How a PV is described to an agent, and Decant's VolumeAttachment for it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "claims/apply/temporary_pvc.h"
+#include "lib/test.h"
 #include "observe/observe.h"
 #include "runtime/names.h"
 #include "shared/agent_client/volume_message.h"
@@ -30,7 +25,7 @@ static const char volume_text[] =
     "\"volumeHandle\":\"h\",\"fsType\":\"xfs\",\"volumeAttributes\":{\"a\":\"1\",\"b\":\"2\"}}}"
     "}";
 
-static void a_csi_pv_is_converted_to_an_agent_request(void **state)
+TEST(a_csi_pv_is_converted_to_an_agent_request)
 {
     dc_autojson json_t *volume = parse(volume_text);
     dc_autojson json_t *claim =
@@ -39,7 +34,6 @@ static void a_csi_pv_is_converted_to_an_agent_request(void **state)
     struct dc_volume_message m;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
     assert_string_equal(m.volume.driver, "d");
     assert_string_equal(m.volume.volume_handle, "h");
@@ -58,7 +52,7 @@ static void a_csi_pv_is_converted_to_an_agent_request(void **state)
 }
 
 /* These are all the fields that a CSI driver can require. They survive serialisation. */
-static void the_request_carries_publish_context_secrets_and_pod_info(void **state)
+TEST(the_request_carries_publish_context_secrets_and_pod_info)
 {
     dc_autojson json_t *volume = parse(volume_text);
     dc_autojson json_t *attachment =
@@ -71,7 +65,6 @@ static void the_request_carries_publish_context_secrets_and_pod_info(void **stat
     struct dc_err err = {0};
     struct dc_volume_message m;
 
-    (void)state;
     assert_int_equal(
         dc_credentials_read_object(
             &c, &(struct dc_credential_ref){.kind = DC_NEEDS_STAGE, .name = "s", .ns = "n"},
@@ -111,7 +104,7 @@ static void the_request_carries_publish_context_secrets_and_pod_info(void **stat
     assert_null(c.stage);
 }
 
-static void a_pv_without_csi_is_described_by_its_name(void **state)
+TEST(a_pv_without_csi_is_described_by_its_name)
 {
     dc_autojson json_t *local =
         parse("{\"metadata\":{\"name\":\"v\"},\"spec\":{\"local\":{}}}");
@@ -119,13 +112,12 @@ static void a_pv_without_csi_is_described_by_its_name(void **state)
     struct dc_volume_message m;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
     assert_string_equal(m.volume.volume_handle, "v");
     dc_volume_message_done(&m);
 }
 
-static void our_volume_attachment_has_a_stable_name_and_our_labels(void **state)
+TEST(our_volume_attachment_has_a_stable_name_and_our_labels)
 {
     dc_autojson json_t *hidden = parse(
         "{\"metadata\":{\"uid\":\"p-1\",\"labels\":{\"populator.cdi.kubevirt.io/claim-uid\":"
@@ -138,7 +130,6 @@ static void our_volume_attachment_has_a_stable_name_and_our_labels(void **state)
     struct dc_err err = {0};
     const char *of = "";
 
-    (void)state;
     assert_int_equal(dc_attachment_make(hidden, volume, "node-1", &made, &err), 0);
     assert_string_equal(dc_json_str(made, "metadata.name"),
                         dc_attachment_name("p-1", "node-1", name));
@@ -167,16 +158,4 @@ static void our_volume_attachment_has_a_stable_name_and_our_labels(void **state)
     assert_int_equal(dc_attachment_make(hidden, other, "node-1", &made, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_false(dc_is_ours(other, &of));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_csi_pv_is_converted_to_an_agent_request),
-        cmocka_unit_test(the_request_carries_publish_context_secrets_and_pod_info),
-        cmocka_unit_test(a_pv_without_csi_is_described_by_its_name),
-        cmocka_unit_test(our_volume_attachment_has_a_stable_name_and_our_labels),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

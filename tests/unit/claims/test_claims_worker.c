@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "observe/workers_and_agents.h"
 #include "observe_fixture.h"
 #include "runtime/certs/cert_secrets.h"
@@ -67,14 +68,13 @@ static const json_t *named(const json_t *array, const char *name)
     return NULL;
 }
 
-static void a_worker_pod_is_built_from_the_template(void **state)
+TEST(a_worker_pod_is_built_from_the_template)
 {
     dc_autojson json_t *pod = make(template, false, false);
     const json_t *args = json_object_get(container(pod), "args");
     const json_t *volumes = dc_json_at(pod, "spec.volumes");
     const char *of;
 
-    (void)state;
     assert_string_equal(dc_json_str(pod, "metadata.name"), "prime-u-1");
     assert_string_equal(dc_json_str(pod, "metadata.namespace"), "hidden");
     assert_true(dc_is_ours(pod, &of));
@@ -121,9 +121,8 @@ static const struct {
     {"files, if the template asks for root", "{'runAsUser':0}", false, false, true, false},
 };
 
-static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
+TEST(a_worker_pod_runs_as_root_only_if_necessary)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(runs); i++) {
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
         const struct dc_worker_spec spec = {.template = t,
@@ -155,7 +154,7 @@ static void a_worker_pod_runs_as_root_only_if_necessary(void **state)
 }
 
 /* kubelet would change the group of all files in a writable volume to the fsGroup. */
-static void a_writable_source_never_gets_an_fs_group(void **state)
+TEST(a_writable_source_never_gets_an_fs_group)
 {
     static const struct {
         const char *name;
@@ -168,7 +167,6 @@ static void a_writable_source_never_gets_an_fs_group(void **state)
         {"a non-root worker serves a read-only source", false, true, true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
         dc_autojson json_t *files = observe_parse("{'spec':{'volumeMode':'Filesystem'}}");
@@ -216,9 +214,8 @@ static const struct {
     {"'--state-dir=/tmp/decant'", "{'name':'v','mountPath':'/tmp/dec'}", false},
 };
 
-static void the_root_file_system_is_read_only_if_there_is_a_state_volume(void **state)
+TEST(the_root_file_system_is_read_only_if_there_is_a_state_volume)
 {
-    (void)state;
     for (size_t c = 0; c < DC_LEN(states); c++) {
         dc_autofree char *text =
             dc_asprintf("{'metadata':{'name':'decant-worker'},'template':{'spec':{'containers':"
@@ -239,12 +236,11 @@ static void the_root_file_system_is_read_only_if_there_is_a_state_volume(void **
 }
 
 /* It also gets permission to read any file. */
-static void a_copy_pod_mounts_both_volumes(void **state)
+TEST(a_copy_pod_mounts_both_volumes)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     struct dc_err err = {0};
 
-    (void)state;
     for (int block = 0; block < 2; block++) {
         dc_autojson json_t *from = observe_parse(
             block ? "{'spec':{'volumeMode':'Block'}}" : "{'spec':{'volumeMode':'Filesystem'}}");
@@ -272,13 +268,12 @@ static void a_copy_pod_mounts_both_volumes(void **state)
     }
 }
 
-static void a_copy_between_nodes_gets_one_pod_for_each_volume(void **state)
+TEST(a_copy_between_nodes_gets_one_pod_for_each_volume)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     dc_autojson json_t *from = observe_parse("{'spec':{'volumeMode':'Block'}}");
     struct dc_err err = {0};
 
-    (void)state;
     for (int exports = 0; exports < 2; exports++) {
         const struct dc_worker_spec spec = {.template = t,
                                             .temporary_pvc = p,
@@ -302,7 +297,7 @@ static void a_copy_between_nodes_gets_one_pod_for_each_volume(void **state)
     }
 }
 
-static void a_shared_pod_has_one_volume_and_owner_for_each_pvc(void **state)
+TEST(a_shared_pod_has_one_volume_and_owner_for_each_pvc)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     dc_autojson json_t *others =
@@ -310,7 +305,6 @@ static void a_shared_pod_has_one_volume_and_owner_for_each_pvc(void **state)
                       "'populator.cdi.kubevirt.io/claim-uid':'u-2'}}}]");
     struct dc_err err = {0};
 
-    (void)state;
     for (int block = 0; block < 2; block++) {
         const struct dc_worker_spec spec = {.template = t,
                                             .temporary_pvc = p,
@@ -367,7 +361,7 @@ static json_t *make_with_image(bool mounts)
     return pod;
 }
 
-static void the_sandbox_option_decides_the_capabilities_for_archives(void **state)
+TEST(the_sandbox_option_decides_the_capabilities_for_archives)
 {
     static const struct {
         const char *option;
@@ -375,7 +369,6 @@ static void the_sandbox_option_decides_the_capabilities_for_archives(void **stat
     } cases[] = {
         {"--fills=1", true}, {"--confinement=off", false}, {"--confinement=auto", true}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden),
                            *pod = NULL;
@@ -392,14 +385,13 @@ static void the_sandbox_option_decides_the_capabilities_for_archives(void **stat
     }
 }
 
-static void a_pulled_image_gets_access_to_neither_key_nor_pvc(void **state)
+TEST(a_pulled_image_gets_access_to_neither_key_nor_pvc)
 {
     dc_autojson json_t *mounted = make_with_image(true), *beside = make_with_image(false);
     const json_t *volume = named(dc_json_at(mounted, "spec.volumes"), "decant-image");
     const json_t *first = dc_json_at(beside, "spec.initContainers");
     const json_t *install = json_array_get(first, 0), *image = json_array_get(first, 1);
 
-    (void)state;
     assert_null(dc_json_at(mounted, "spec.initContainers"));
     assert_string_equal(dc_json_str(volume, "image.reference"), PULLED);
     assert_true(
@@ -427,7 +419,7 @@ static void put_node(struct dc_view *nodes, const char *name, const char *kubele
 }
 
 /* The template can also forbid them. */
-static void image_volumes_are_used_only_if_every_node_supports_them(void **state)
+TEST(image_volumes_are_used_only_if_every_node_supports_them)
 {
     static const struct {
         const char *kubelet, *runtime, *wish;
@@ -444,7 +436,6 @@ static void image_volumes_are_used_only_if_every_node_supports_them(void **state
         {"", "", NULL, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *t = observe_parse(template);
         struct dc_view *nodes = view_begin();
@@ -460,7 +451,7 @@ static void image_volumes_are_used_only_if_every_node_supports_them(void **state
     }
 }
 
-static void a_template_without_a_container_is_rejected(void **state)
+TEST(a_template_without_a_container_is_rejected)
 {
     dc_autojson json_t *t = observe_parse("{'template':{'spec':{'containers':[]}}}");
     dc_autojson json_t *p = observe_parse(hidden);
@@ -469,14 +460,13 @@ static void a_template_without_a_container_is_rejected(void **state)
     struct dc_err err = {0};
     json_t *pod = NULL;
 
-    (void)state;
     assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_null(pod);
 }
 
 /* It is signed by Decant's CA. */
-static void the_workers_certificate_is_valid_only_for_its_temporary_pvc(void **state)
+TEST(the_workers_certificate_is_valid_only_for_its_temporary_pvc)
 {
     dc_autojson json_t *p = observe_parse(hidden);
     const struct dc_worker_spec spec = {.temporary_pvc = p, .block = true, .generation = 2};
@@ -486,7 +476,6 @@ static void the_workers_certificate_is_valid_only_for_its_temporary_pvc(void **s
     dc_autojson json_t *secret = NULL;
     int64_t now = dc_clock_wall_ms() / 1000;
 
-    (void)state;
     assert_int_equal(dc_worker_make_secret(&spec, &ca, 3600, now, &secret, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "decant-ca"));
@@ -526,7 +515,7 @@ static bool is_for(const char *crt, const char *host)
 }
 
 /* The gateway derives the host name from the Upload's name. */
-static void an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it(void **state)
+TEST(an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it)
 {
     static const char host[] = "decant-upload-";
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden), *pod = NULL;
@@ -538,7 +527,6 @@ static void an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it(voi
     struct dc_err err = {0};
     int64_t now = dc_clock_wall_ms() / 1000;
 
-    (void)state;
     json_object_set_new(dc_json_at(p, "metadata.labels"), DC_LABEL_CLAIM_NS, json_string("ns"));
     json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_SOURCE,
                         json_string("{\"kind\":\"Import\",\"name\":\"disk\",\"spec\":{}}"));
@@ -565,7 +553,7 @@ static void an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it(voi
     dc_rotation_done(&ca);
 }
 
-static void a_worker_pod_opts_out_of_service_mesh_sidecars(void **state)
+TEST(a_worker_pod_opts_out_of_service_mesh_sidecars)
 {
     dc_autojson json_t *plain = make(template, false, false);
     dc_autojson json_t *meshed =
@@ -574,7 +562,6 @@ static void a_worker_pod_opts_out_of_service_mesh_sidecars(void **state)
              "fills','containerPort':9443}]}]}}}",
              false, false);
 
-    (void)state;
     assert_string_equal(dc_json_label(plain, "sidecar.istio.io/inject"), "false");
     assert_string_equal(dc_json_annotation(plain, "linkerd.io/inject"), "disabled");
     assert_null(dc_json_label(meshed, "sidecar.istio.io/inject"));
@@ -584,26 +571,4 @@ static void a_worker_pod_opts_out_of_service_mesh_sidecars(void **state)
                                           "{'name':'a-proxy','state':{'waiting':{}}},{'name':'"
                                           "decant-node','state':{'running':{}}}]}")));
     assert_int_equal(dc_worker_state_of(meshed), DC_WORKER_RUNS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_worker_pod_opts_out_of_service_mesh_sidecars),
-        cmocka_unit_test(a_worker_pod_is_built_from_the_template),
-        cmocka_unit_test(a_copy_pod_mounts_both_volumes),
-        cmocka_unit_test(a_copy_between_nodes_gets_one_pod_for_each_volume),
-        cmocka_unit_test(a_worker_pod_runs_as_root_only_if_necessary),
-        cmocka_unit_test(a_writable_source_never_gets_an_fs_group),
-        cmocka_unit_test(the_root_file_system_is_read_only_if_there_is_a_state_volume),
-        cmocka_unit_test(the_workers_certificate_is_valid_only_for_its_temporary_pvc),
-        cmocka_unit_test(an_upload_pod_has_the_uploads_host_name_and_a_certificate_for_it),
-        cmocka_unit_test(a_template_without_a_container_is_rejected),
-        cmocka_unit_test(a_shared_pod_has_one_volume_and_owner_for_each_pvc),
-        cmocka_unit_test(a_pulled_image_gets_access_to_neither_key_nor_pvc),
-        cmocka_unit_test(the_sandbox_option_decides_the_capabilities_for_archives),
-        cmocka_unit_test(image_volumes_are_used_only_if_every_node_supports_them),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* claims/test_claims_zeroing.c - which attempts are exempt from zeroing, and the estimate. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "claims/apply/zeroing.h"
+#include "lib/test.h"
 #include "runtime/storage/storage_class.h"
 
 static json_t *make_class(const char *zeroes)
@@ -18,7 +13,7 @@ static json_t *make_class(const char *zeroes)
                      DC_ANNOTATION_ZERO_BEYOND_IMAGE, zeroes);
 }
 
-static void zeroing_is_skipped_only_if_no_old_data_can_remain(void **state)
+TEST(zeroing_is_skipped_only_if_no_old_data_can_remain)
 {
     static const struct {
         const char *name;
@@ -34,7 +29,6 @@ static void zeroing_is_skipped_only_if_no_old_data_can_remain(void **state)
         {"preallocation", "false", "{\"spec\":{\"preallocation\":true}}", NULL, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *class = make_class(rows[i].zeroes);
         dc_autojson json_t *used = json_loads(rows[i].source, 0, NULL);
@@ -79,25 +73,14 @@ static json_t *collect_events(uint64_t capacity)
     return out.events;
 }
 
-static void zeroing_is_reported_once_if_it_takes_over_a_minute(void **state)
+TEST(zeroing_is_reported_once_if_it_takes_over_a_minute)
 {
     dc_autojson json_t *events = collect_events(100 * DC_GIB);
     const char *message = dc_json_text_or_empty(json_array_get(events, 0), "message");
 
-    (void)state;
     assert_int_equal(json_array_size(events), 1);
     assert_non_null(strstr(message, "about 14 minutes"));
     assert_non_null(
         strstr(message, "storageclass gp3 " DC_ANNOTATION_ZERO_BEYOND_IMAGE "=false"));
     assert_null(collect_events(7 * DC_GIB));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(zeroing_is_skipped_only_if_no_old_data_can_remain),
-        cmocka_unit_test(zeroing_is_reported_once_if_it_takes_over_a_minute),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/names.h"
 
 #define DAY(n) "2026-01-0" #n "T00:00:00Z "
@@ -77,6 +78,8 @@ static const struct scene_case only_an_earlier_success_counts[] = {
      READS EXPORTS},
 };
 
+SCENE_TEST(only_an_earlier_success_counts, EARLIER, describe_records);
+
 #define RECORD "db.status.upgradeExceptions"
 #define COPYING                                                                          \
     RECORD "={'uid':'db','storage':['StorageClass/class']} run.status.phase=InProgress " \
@@ -103,6 +106,8 @@ static const struct scene_case only_the_schedules_own_copies_keep_the_route[] = 
     {"a user's snapshot with the schedule's label", "run.status.schedule=null", ""},
     {"the schedule was recreated", "db.metadata.uid=x", ""},
 };
+
+SCENE_TEST(only_the_schedules_own_copies_keep_the_route, EARLIER COPYING, describe_clone);
 
 static void describe_report(struct scene *s)
 {
@@ -144,6 +149,8 @@ static const struct scene_case a_run_without_the_route_ends_it[] = {
     {"the annotation is false", USED ENDS "'false'", "export:s is-RouteKept"},
 };
 
+SCENE_TEST(a_run_without_the_route_ends_it, EARLIER ROUTE, describe_report);
+
 #define UNTESTED KEPT "={'uid':'export','destination':'Untested'} "
 #define PINNED   KEPT ".destination=minio " KEPT ".denial=d " HAS("DestinationKept")
 
@@ -157,6 +164,8 @@ static const struct scene_case the_first_denied_peer_is_kept[] = {
     {"denied after it has ended", KEPT ".destination=null denied=minio", ""},
     {"someone ends it", PINNED ENDS "'true' denied=minio", "UpgradeExceptionEnded"},
 };
+
+SCENE_TEST(the_first_denied_peer_is_kept, EARLIER UNTESTED, describe_report);
 
 static void describe_peer(struct scene *s)
 {
@@ -172,16 +181,4 @@ static const struct scene_case only_a_pinned_peer_is_allowed[] = {
     {"restored with its status", PINNED "export.metadata.uid=x", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_an_earlier_success_counts, EARLIER, describe_records),
-        SCENE_TABLE(only_the_schedules_own_copies_keep_the_route, EARLIER COPYING,
-                    describe_clone),
-        SCENE_TABLE(a_run_without_the_route_ends_it, EARLIER ROUTE, describe_report),
-        SCENE_TABLE(the_first_denied_peer_is_kept, EARLIER UNTESTED, describe_report),
-        SCENE_TABLE(only_a_pinned_peer_is_allowed, EARLIER UNTESTED, describe_peer),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(only_a_pinned_peer_is_allowed, EARLIER UNTESTED, describe_peer);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* shared/volumes/backup_coverage.c: which PVCs count as backed up. */
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/cache_names.h"
 #include "shared/volumes/backup_coverage.h"
 
@@ -105,6 +106,8 @@ static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
      OF_WORKLOAD "once.metadata.ownerReferences=[{'kind':'VolumeExport'}]", GOOD},
 };
 
+SCENE_TEST(a_pvc_is_protected_by_a_recent_good_backup, BASE, describe_coverage);
+
 static void describe_usability(struct scene *s)
 {
     dc_autojson json_t *index = json_object();
@@ -131,6 +134,9 @@ static const struct scene_case only_a_readable_backup_of_this_volume_protects_it
      "Damaged captured@25 stored@30 SecretNotFound"},
 };
 
+SCENE_TEST(only_a_readable_backup_of_this_volume_protects_it, BASE LAST "startTime" AT(25),
+           describe_usability);
+
 static void describe_failures(struct scene *s)
 {
     scene_add(s, !dc_index_backups(NULL, scene_get(s, "e"), scene_get(s, "cron")), "e");
@@ -142,12 +148,13 @@ static const struct scene_case failed_allocation_is_reported[] = {
     {"an export of the workload", OF_WORKLOAD, "e once"},
 };
 
-static void working_copies_are_left_out(void **state)
+SCENE_TEST(failed_allocation_is_reported, BASE, describe_failures);
+
+TEST(working_copies_are_left_out)
 {
     static const char *const labels[] = {"app", DC_LABEL_TEMPORARY, DC_LABEL_CLAIM_UID,
                                          DC_LABEL_CACHE};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(labels); i++) {
         dc_autojson json_t *claim =
             json_pack("{s{s{ss}}}", "metadata", "labels", labels[i], "x");
@@ -174,19 +181,4 @@ static const struct scene_case a_schedule_is_as_old_as_its_last_complete_data[] 
     {"no backup is listed", "e.status.snapshots=[] e.status.lastBackupTime" AT(28), "28"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_pvc_is_protected_by_a_recent_good_backup, BASE, describe_coverage),
-        SCENE_TABLE(only_a_readable_backup_of_this_volume_protects_it,
-                    BASE LAST "startTime" AT(25), describe_usability),
-        SCENE_TABLE(failed_allocation_is_reported, BASE, describe_failures),
-        SCENE_TABLE(a_schedule_is_as_old_as_its_last_complete_data, BASE,
-                    describe_last_capture),
-    };
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(working_copies_are_left_out),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
-}
+SCENE_TEST(a_schedule_is_as_old_as_its_last_complete_data, BASE, describe_last_capture);

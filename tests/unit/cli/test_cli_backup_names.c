@@ -2,6 +2,7 @@
 /* test_cli_backup_names.c - the arguments that refer to schedules, exports and backups. */
 #include "cli/common/backup_names.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #define SPEC ".spec={'source':{'kind':'WorkloadSnapshot','name':'db'},'destination':{'s3':{}}} "
 #define OBJECTS                                                                  \
@@ -59,11 +60,4 @@ static const struct scene_case every_printed_name_is_accepted[] = {
      WEST "west.metadata.ownerReferences=[{'kind':'VolumeExport'}]", "db:east:"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(every_printed_name_is_accepted, OBJECTS, describe_matches),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(every_printed_name_is_accepted, OBJECTS, describe_matches);

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_check.c - what decant doctor reports about healthy and broken installations. */
 #include <openssl/evp.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/doctor/check.h"
 #include "kube/yaml_parse.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 
 static char dir[] = "/tmp/dc-check-XXXXXX";
 static struct authority *ours, *other;
@@ -622,12 +617,11 @@ static bool has_finding(const struct cli_findings *f, enum cli_level level, cons
     return false;
 }
 
-static void each_fault_of_an_installation_is_reported(void **state)
+TEST(each_fault_of_an_installation_is_reported)
 {
     static struct cli_findings f;
     bool tried[FAULTS] = {false};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
         struct cli_observation s;
@@ -659,7 +653,7 @@ static void each_fault_of_an_installation_is_reported(void **state)
     "\",\"containers\":[{\"args\":[\"" option                 \
     "\"],\"ports\":[{\"name\":\"http\",\"containerPort\":9808}]}]}," READY(is) "}"
 
-static void agents_are_grouped_by_their_sandbox(void **state)
+TEST(agents_are_grouped_by_their_sandbox)
 {
     static const struct {
         const char *pod,
@@ -682,7 +676,6 @@ static void agents_are_grouped_by_their_sandbox(void **state)
     struct cli_observation s = {.sandboxing = answers};
     struct cli_findings f = {0};
 
-    (void)state;
     set_response(&s.list[CLI_PODS], json_array());
     for (size_t i = 0; i < DC_LEN(agents); i++) {
         json_t *pod = parse_json(agents[i].pod);
@@ -739,10 +732,5 @@ static int drop_dir(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_fault_of_an_installation_is_reported),
-        cmocka_unit_test(agents_are_grouped_by_their_sandbox),
-    };
-
-    return cmocka_run_group_tests(tests, make_dir, drop_dir);
+    return t_run_tests(make_dir, drop_dir);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cli/test_cli_class_cleanup.c - which leftovers the StorageClass test reports. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "cli/doctor/class_test/class_test.h"
 
@@ -64,12 +65,4 @@ static const struct scene_case a_terminating_snapshot_is_a_leftover[] = {
     {"the list is denied", "error=403", "after 0 s: no list"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_terminating_snapshot_is_a_leftover, "s.kind=VolumeSnapshot s" DELETING,
-                    clean_up),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_terminating_snapshot_is_a_leftover, "s.kind=VolumeSnapshot s" DELETING, clean_up);

@@ -4,6 +4,7 @@
  * errors it takes for limitations of the storage.
  */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -143,6 +144,8 @@ static const struct scene_case a_restore_is_provisioned_beside_its_snapshot[] = 
     {"the VolumeSnapshotContent cannot be read", "content=null", "no-verdict"},
 };
 
+SCENE_TEST(a_restore_is_provisioned_beside_its_snapshot, BASE, run_checks);
+
 static const struct scene_case only_a_final_refusal_makes_snapshots_unrestorable[] = {
     {"the driver has no restores", FAILS("Unimplemented", 1),
      "node=owner not-supported snapshots-restorable=false"},
@@ -156,6 +159,8 @@ static const struct scene_case only_a_final_refusal_makes_snapshots_unrestorable
      "snapshot.status={'error':{'message':'code = ResourceExhausted desc = full'}}",
      "no-verdict"},
 };
+
+SCENE_TEST(only_a_final_refusal_makes_snapshots_unrestorable, BASE, run_checks);
 
 static const struct scene_case only_a_lasting_error_shows_that_a_snapshot_was_lost[] = {
     {"the snapshot stays missing", LATER("NotFound", 5),
@@ -172,13 +177,4 @@ static const struct scene_case only_a_lasting_error_shows_that_a_snapshot_was_lo
      "node=owner node=owner no-verdict"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_restore_is_provisioned_beside_its_snapshot, BASE, run_checks),
-        SCENE_TABLE(only_a_final_refusal_makes_snapshots_unrestorable, BASE, run_checks),
-        SCENE_TABLE(only_a_lasting_error_shows_that_a_snapshot_was_lost, BASE, run_checks),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(only_a_lasting_error_shows_that_a_snapshot_was_lost, BASE, run_checks);

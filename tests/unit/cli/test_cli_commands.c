@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cli/test_cli_commands.c - runs whole commands against scripted servers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
@@ -20,6 +14,7 @@
 #include "copy/signals.h"
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 
 #define BODY(text) .body = (text), .len = sizeof(text) - 1
 
@@ -110,8 +105,52 @@ int __wrap_cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
     return 0;
 }
 
+/* Returns the exit code, and the JSON output or NULL. */
+static enum copy_exit run_protection(const char *dir, struct t_server *api, json_t **ret)
+{
+    dc_autofree char *config = write_kubeconfig(dir, api), *path = write_file(dir, "out", "");
+    const int saved = dup(STDOUT_FILENO);
+    FILE *out = fopen(path, "w");
+
+    assert_true(out && fflush(stdout) == 0 && dup2(fileno(out), STDOUT_FILENO) >= 0);
+    const enum copy_exit code =
+        cli_protection(&(struct cli_settings){.command = "protection",
+                                              .kubeconfig = config,
+                                              .all_namespaces = true,
+                                              .output = CLI_OUTPUT_JSON});
+    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && close(saved) == 0 && fclose(out) == 0);
+    *ret = json_load_file(path, 0, NULL);
+    return code;
+}
+
+TEST(protection_needs_four_requests_and_never_guesses)
+{
+    dc_autobuf struct dc_buf claims = DC_BUF(4 * DC_MIB);
+    char dir[FIXTURE_DIR];
+
+    fixture_dir(dir);
+    for (int i = 0; i < 10000; i++)
+        (void)dc_buf_addf(&claims, "%s{\"metadata\":{\"namespace\":\"n%d\",\"name\":\"c\"}}",
+                          i == 0 ? "{\"items\":[" : ",", i);
+    assert_true(dc_buf_adds(&claims, "]}"));
+    for (int denied = 0; denied < 2; denied++) {
+        const struct t_reply script[] = {
+            {.body = claims.data, .len = claims.len},
+            {.status = denied ? 403 : 200, BODY("{\"items\":[]}")}};
+        struct t_server *api = t_server_start(script, DC_LEN(script));
+        dc_autojson json_t *report = NULL;
+
+        assert_int_equal(run_protection(dir, api, &report),
+                         denied ? COPY_EXIT_CLUSTER : COPY_EXIT_OK);
+        assert_int_equal(json_array_size(json_object_get(report, "items")), denied ? 0 : 10000);
+        assert_true(t_server_requests(api) <= 4);
+        t_server_stop(api);
+    }
+    fixture_remove(dir);
+}
+
 /* The gateway has 4 bytes of another file of the same size. */
-static void upload_never_mixes_files(void **state)
+TEST(upload_never_mixes_files)
 {
     static const struct upload_case cases[] = {
         {.fingerprint = "other", .expected = "discard annotate send end"},
@@ -136,7 +175,6 @@ static void upload_never_mixes_files(void **state)
     struct t_server *api = t_server_start(&object, 1);
     char dir[FIXTURE_DIR];
 
-    (void)state;
     fixture_dir(dir);
     dc_autofree char *config = write_kubeconfig(dir, api);
     dc_autofree char *file = write_file(dir, "disk.img", "123456789");
@@ -218,12 +256,11 @@ void __wrap_cli_check_plugins(const struct cli_observation *s, struct cli_findin
     __real_cli_check_plugins(s, &plugin_findings);
 }
 
-static void doctor_does_not_blame_unlisted_pods(void **state)
+TEST(doctor_does_not_blame_unlisted_pods)
 {
     static const struct t_reply denied = {.status = 403, BODY("{\"kind\":\"Status\"}")};
     char dir[FIXTURE_DIR];
 
-    (void)state;
     fixture_dir(dir);
     for (int i = 0; i < 3; i++) {
         struct t_server *api = t_server_start(&denied, 1);
@@ -242,59 +279,8 @@ static void doctor_does_not_blame_unlisted_pods(void **state)
 
 /* --- decant protection --- */
 
-/* Returns the exit code, and the JSON output or NULL. */
-static enum copy_exit run_protection(const char *dir, struct t_server *api, json_t **ret)
-{
-    dc_autofree char *config = write_kubeconfig(dir, api), *path = write_file(dir, "out", "");
-    const int saved = dup(STDOUT_FILENO);
-    FILE *out = fopen(path, "w");
-
-    assert_true(out && fflush(stdout) == 0 && dup2(fileno(out), STDOUT_FILENO) >= 0);
-    const enum copy_exit code =
-        cli_protection(&(struct cli_settings){.command = "protection",
-                                              .kubeconfig = config,
-                                              .all_namespaces = true,
-                                              .output = CLI_OUTPUT_JSON});
-    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && close(saved) == 0 && fclose(out) == 0);
-    *ret = json_load_file(path, 0, NULL);
-    return code;
-}
-
-static void protection_needs_four_requests_and_never_guesses(void **state)
-{
-    dc_autobuf struct dc_buf claims = DC_BUF(4 * DC_MIB);
-    char dir[FIXTURE_DIR];
-
-    (void)state;
-    fixture_dir(dir);
-    for (int i = 0; i < 10000; i++)
-        (void)dc_buf_addf(&claims, "%s{\"metadata\":{\"namespace\":\"n%d\",\"name\":\"c\"}}",
-                          i == 0 ? "{\"items\":[" : ",", i);
-    assert_true(dc_buf_adds(&claims, "]}"));
-    for (int denied = 0; denied < 2; denied++) {
-        const struct t_reply script[] = {
-            {.body = claims.data, .len = claims.len},
-            {.status = denied ? 403 : 200, BODY("{\"items\":[]}")}};
-        struct t_server *api = t_server_start(script, DC_LEN(script));
-        dc_autojson json_t *report = NULL;
-
-        assert_int_equal(run_protection(dir, api, &report),
-                         denied ? COPY_EXIT_CLUSTER : COPY_EXIT_OK);
-        assert_int_equal(json_array_size(json_object_get(report, "items")), denied ? 0 : 10000);
-        assert_true(t_server_requests(api) <= 4);
-        t_server_stop(api);
-    }
-    fixture_remove(dir);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(protection_needs_four_requests_and_never_guesses),
-        cmocka_unit_test(upload_never_mixes_files),
-        cmocka_unit_test(doctor_does_not_blame_unlisted_pods),
-    };
-
     copy_block_signals();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

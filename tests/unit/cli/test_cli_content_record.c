@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* shared/source_spec/content_record.c: what a record shows, and which edits make it outdated. */
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "shared/source_spec/content_record.h"
 
 static void describe_source(struct scene *s)
@@ -28,6 +29,8 @@ static const struct scene_case source_has_no_credentials[] = {
      "VolumeSnapshot o/a"},
     {"an upload", "i.kind=Upload", "Upload i"},
 };
+
+SCENE_TEST(source_has_no_credentials, "i.kind=Import", describe_source);
 
 static void compare_with_record(struct scene *s)
 {
@@ -60,7 +63,12 @@ static const struct scene_case only_other_data_is_outdated[] = {
      "current"},
 };
 
-static void a_new_file_does_not_change_by_ageing(void **state)
+SCENE_TEST(only_other_data_is_outdated,
+           "a.kind=Import a.spec.http.url=https://h/v1 a.status.validator=one "
+           "b.kind=Import b.spec.http.url=https://h/v1",
+           compare_with_record);
+
+TEST(a_new_file_does_not_change_by_ageing)
 {
     static const struct {
         const char *etag, *date;
@@ -73,7 +81,6 @@ static void a_new_file_does_not_change_by_ageing(void **state)
         {"\"opaque\"", "Mon, 13 Nov 2023 22:13:20 GMT", DC_CONTENT_OTHER_VERSION},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *import =
             json_pack("{s{s{ss}} s{ss}}", "spec", "http", "url", "https://h/v1", "status",
@@ -86,7 +93,7 @@ static void a_new_file_does_not_change_by_ageing(void **state)
 }
 
 /* Another hash would mark every existing PVC as outdated after an upgrade. */
-static void stored_record_stays_current(void **state)
+TEST(stored_record_stays_current)
 {
     static const char *const texts[] = {
         "{\"source\":\"s\",\"specHash\":\"sha256:"
@@ -95,7 +102,6 @@ static void stored_record_stays_current(void **state)
     dc_autojson json_t *import = json_pack("{s{s{ss} ss}}", "spec", "http", "url",
                                            "https://h/v1", "contentType", "files");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(texts); i++) {
         dc_autojson json_t *claim = json_pack("{s{s{ss*}}}", "metadata", "annotations",
                                               DC_ANNOTATION_CONTENT_RECORD, texts[i]);
@@ -104,21 +110,4 @@ static void stored_record_stays_current(void **state)
         assert_int_equal(dc_compare_content(record, import),
                          i == 0 ? DC_CONTENT_CURRENT : DC_CONTENT_UNKNOWN);
     }
-}
-
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(source_has_no_credentials, "i.kind=Import", describe_source),
-        SCENE_TABLE(only_other_data_is_outdated,
-                    "a.kind=Import a.spec.http.url=https://h/v1 a.status.validator=one "
-                    "b.kind=Import b.spec.http.url=https://h/v1",
-                    compare_with_record),
-    };
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_file_does_not_change_by_ageing),
-        cmocka_unit_test(stored_record_stays_current),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_download.c - where a disk is downloaded from, and the file that it becomes. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cli/transfer/download.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 /* --- The URL --- */
 
@@ -33,7 +28,7 @@ static json_t *make_export(const char *links)
     "\"formats\":[{\"format\":\"raw\",\"url\":\"" url "\"}]}],"         \
     "\"manifests\":[{\"type\":\"all\",\"url\":\"" url "/all\"}]}"
 
-static void the_external_url_is_preferred(void **state)
+TEST(the_external_url_is_preferred)
 {
     json_t *both = make_export(
         LINK("internal", "a", "https://in") "," LINK("external", "b", "https://out"));
@@ -41,7 +36,6 @@ static void the_external_url_is_preferred(void **state)
     json_t *none = make_export("");
     const char *ca;
 
-    (void)state;
     assert_string_equal(cli_export_url(both, "raw", &ca), "https://out");
     assert_string_equal(ca, "b");
     assert_string_equal(cli_export_url(both, "manifests", &ca), "https://out/all");
@@ -54,7 +48,7 @@ static void the_external_url_is_preferred(void **state)
     json_decref(none);
 }
 
-static void the_format_follows_the_file_extension(void **state)
+TEST(the_format_follows_the_file_extension)
 {
     static const char *const cases[][3] = {
         {"d.qcow2", "qcow2", ""},     {"D.IMG.GZ", "gzip", ""},
@@ -64,7 +58,6 @@ static void the_format_follows_the_file_extension(void **state)
     };
     struct cli_formats f;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         f = cli_choose_formats(CLI_FORMAT_AUTO, cases[i][0]);
         assert_string_equal(f.disk ? f.disk : "", cases[i][1]);
@@ -85,7 +78,7 @@ static bool ignore_progress(void *arg, uint64_t done)
     return true;
 }
 
-static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
+TEST(the_file_resumes_stays_sparse_and_is_never_overwritten)
 {
     static const char zeros[1 << 20];
     char dir[FIXTURE_DIR], path[96], part[112], digest[DC_DIGEST_TEXT];
@@ -93,7 +86,6 @@ static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
     struct dc_err err = {0};
     struct stat st;
 
-    (void)state;
     fixture_dir(dir);
     (void)snprintf(path, sizeof path, "%s/disk", dir);
     (void)snprintf(part, sizeof part, "%s.part", path);
@@ -129,14 +121,13 @@ static void the_file_resumes_stays_sparse_and_is_never_overwritten(void **state)
     fixture_remove(dir);
 }
 
-static void leaves_unrelated_part_file_alone(void **state)
+TEST(leaves_unrelated_part_file_alone)
 {
     char dir[FIXTURE_DIR], path[96], part[112];
     struct cli_target t;
     struct dc_err err = {0};
     struct stat st;
 
-    (void)state;
     fixture_dir(dir);
     (void)snprintf(path, sizeof path, "%s/disk", dir);
     (void)snprintf(part, sizeof part, "%s.part", path);
@@ -156,12 +147,11 @@ static void leaves_unrelated_part_file_alone(void **state)
     fixture_remove(dir);
 }
 
-static void does_not_advise_deleting_stdout(void **state)
+TEST(does_not_advise_deleting_stdout)
 {
     struct cli_target t;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(cli_target_open("/dev/stdout", &t, &err), -1);
     assert_non_null(strstr(err.msg, "use --to -"));
     cli_target_close(&t);
@@ -183,9 +173,8 @@ int __wrap_link(const char *from, const char *to)
     return lacks_links ? -1 : __real_link(from, to);
 }
 
-static void keeps_file_created_meanwhile(void **state)
+TEST(keeps_file_created_meanwhile)
 {
-    (void)state;
     for (int missing = 0; missing <= 2; missing++) {
         char dir[FIXTURE_DIR], path[96], part[112];
         struct cli_target t;
@@ -212,17 +201,4 @@ static void keeps_file_created_meanwhile(void **state)
         fixture_remove(dir);
     }
     lacks_noreplace = lacks_links = false;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_external_url_is_preferred),
-        cmocka_unit_test(the_format_follows_the_file_extension),
-        cmocka_unit_test(the_file_resumes_stays_sparse_and_is_never_overwritten),
-        cmocka_unit_test(leaves_unrelated_part_file_alone),
-        cmocka_unit_test(does_not_advise_deleting_stdout),
-        cmocka_unit_test(keeps_file_created_meanwhile)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

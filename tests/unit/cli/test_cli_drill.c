@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "cli/backups/drill.h"
 
@@ -53,10 +54,4 @@ static const struct scene_case drills[] = {
      "failed: the VolumeExport has no spec.drill.request. E"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(drills, FINISHED, describe_progress)};
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(drills, FINISHED, describe_progress);

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_drivers.c - decant doctor's checks of storage drivers, and finding Decant. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -15,6 +9,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/storage_traits.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
@@ -107,9 +102,8 @@ static bool has_finding(const struct cli_findings *f, enum cli_level level, cons
     return false;
 }
 
-static void classes_and_node_plugins_are_checked(void **state)
+TEST(classes_and_node_plugins_are_checked)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
@@ -142,7 +136,7 @@ static void classes_and_node_plugins_are_checked(void **state)
 #define AGENT          "[{\"metadata\":{\"labels\":{\"app.kubernetes.io/name\":\"decant-node\"}}}]"
 #define BY_WORKERS     "class fast: driver topolvm.io, by worker pods"
 
-static void untested_drivers_get_worker_pods_and_one_command(void **state)
+TEST(untested_drivers_get_worker_pods_and_one_command)
 {
     static const struct {
         const char *args, *annotations, *pods, *mode, *untested;
@@ -156,7 +150,6 @@ static void untested_drivers_get_worker_pods_and_one_command(void **state)
          "with duplicate PVs,"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
@@ -189,12 +182,11 @@ static void untested_drivers_get_worker_pods_and_one_command(void **state)
     }
 }
 
-static void misspelt_annotations_are_reported(void **state)
+TEST(misspelt_annotations_are_reported)
 {
     struct cli_observation s = {.ns = "decant-system"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-    (void)state;
     set_list(&s, CLI_CLASSES,
              "[{\"metadata\":{\"name\":\"fast\",\"annotations\":{"
              "\"populator.cdi.kubevirt.io/fill-mode\":\"workers\","
@@ -208,7 +200,7 @@ static void misspelt_annotations_are_reported(void **state)
         cli_api_call_done(&s.list[k]);
 }
 
-static void ignored_annotations_with_our_prefix_are_reported(void **state)
+TEST(ignored_annotations_with_our_prefix_are_reported)
 {
     static const struct {
         const char *name;
@@ -238,7 +230,6 @@ static void ignored_annotations_with_our_prefix_are_reported(void **state)
         {"another prefix", false, "example.org/outlives-node", "true", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
@@ -258,13 +249,12 @@ static void ignored_annotations_with_our_prefix_are_reported(void **state)
     }
 }
 
-static void skipping_zeros_is_recommended_unless_the_class_is_annotated(void **state)
+TEST(skipping_zeros_is_recommended_unless_the_class_is_annotated)
 {
     struct cli_observation s = {.ns = "decant-system"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
     unsigned recommended = 0;
 
-    (void)state;
     set_list(
         &s, CLI_CLASSES,
         "[{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"gp3\"}},"
@@ -295,7 +285,7 @@ static void skipping_zeros_is_recommended_unless_the_class_is_annotated(void **s
 #define RESTART \
     "device_ownership_from_security_context = true on each node and restart the runtime"
 
-static void block_volumes_without_root_need_a_runtime_option(void **state)
+TEST(block_volumes_without_root_need_a_runtime_option)
 {
     static const struct {
         const char *claims, *daemonsets, *worker, *nodes;
@@ -317,7 +307,6 @@ static void block_volumes_without_root_need_a_runtime_option(void **state)
          "CRI-O in [crio.runtime]"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct cli_observation s = {.ns = "decant-system"};
         dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
@@ -341,12 +330,11 @@ static void block_volumes_without_root_need_a_runtime_option(void **state)
 }
 
 /* Applying a kustomization would install a second copy beside the Helm release. */
-static void a_helm_installation_gets_no_kustomize_advice(void **state)
+TEST(a_helm_installation_gets_no_kustomize_advice)
 {
     struct cli_observation s = {.ns = "release", .volumes_ns = "hidden"};
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-    (void)state;
     s.object[CLI_DEPLOYMENT].body = parse_json(
         "{\"metadata\":{\"annotations\":{\"meta.helm.sh/release-name\":\"decant\"}}}");
     for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
@@ -396,9 +384,8 @@ static const struct {
      "[" AT("c", "decant-controller") "]", NULL, "a, b and c", false},
 };
 
-static void installations_are_found(void **state)
+TEST(installations_are_found)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(places); i++) {
         dc_autojson json_t *deployments =
             places[i].deployments ? parse_json(places[i].deployments) : NULL;
@@ -440,7 +427,7 @@ static void expect_trait(const json_t *class, const char *name, const char *valu
     assert_non_null(strstr(dc_json_text_or_empty(trait, "source"), source));
 }
 
-static void traits_are_validated_and_attributed(void **state)
+TEST(traits_are_validated_and_attributed)
 {
     dc_autojson json_t *class = json_pack(
         "{ss s{s{ss ss ss}}}", "provisioner", "csi.vsphere.vmware.com", "metadata",
@@ -448,7 +435,6 @@ static void traits_are_validated_and_attributed(void **state)
         "ROX,RWO", DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, "yes");
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-    (void)state;
     cli_check_trait_annotations("StorageClass", class, f);
     assert_int_equal(f->n, 2);
     assert_true(has_finding(f, CLI_NOTE, "is \"many\"; expected a number"));
@@ -459,7 +445,7 @@ static void traits_are_validated_and_attributed(void **state)
     expect_trait(class, "snapshots-cross-zones", "false", "default");
 }
 
-static void report_shows_whether_a_detach_stops_writes(void **state)
+TEST(report_shows_whether_a_detach_stops_writes)
 {
     dc_autojson json_t *known = json_pack("{ss}", "provisioner", "ebs.csi.aws.com");
     dc_autojson json_t *unknown = json_pack("{ss}", "provisioner", "csi.example.org");
@@ -467,26 +453,7 @@ static void report_shows_whether_a_detach_stops_writes(void **state)
         json_pack("{ss s{s{ss}}}", "provisioner", "csi.example.org", "metadata", "annotations",
                   DC_ANNOTATION_DETACH_STOPS_WRITES, "true");
 
-    (void)state;
     expect_trait(known, "detach-stops-writes", "true", "ebs");
     expect_trait(unknown, "detach-stops-writes", "false", "default");
     expect_trait(declared, "detach-stops-writes", "true", DC_ANNOTATION_DETACH_STOPS_WRITES);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(traits_are_validated_and_attributed),
-        cmocka_unit_test(report_shows_whether_a_detach_stops_writes),
-        cmocka_unit_test(classes_and_node_plugins_are_checked),
-        cmocka_unit_test(untested_drivers_get_worker_pods_and_one_command),
-        cmocka_unit_test(misspelt_annotations_are_reported),
-        cmocka_unit_test(ignored_annotations_with_our_prefix_are_reported),
-        cmocka_unit_test(skipping_zeros_is_recommended_unless_the_class_is_annotated),
-        cmocka_unit_test(block_volumes_without_root_need_a_runtime_option),
-        cmocka_unit_test(a_helm_installation_gets_no_kustomize_advice),
-        cmocka_unit_test(installations_are_found),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

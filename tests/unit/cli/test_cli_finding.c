@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_finding.c - how the findings of decant doctor are printed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cli/doctor/check.h"
+#include "lib/test.h"
 
-static void findings_are_printed_as_safe_text_and_as_json(void **state)
+TEST(findings_are_printed_as_safe_text_and_as_json)
 {
     static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), narrow = DC_BUF(1 << 16);
 
-    (void)state;
     cli_add_finding(&f, CLI_OK, "crds", NULL, "all %d are there", 4);
     cli_add_finding(&f, CLI_WRONG, "controller", "look at its log",
                     "nobody leads\033[2J since a while");
@@ -33,25 +27,14 @@ static void findings_are_printed_as_safe_text_and_as_json(void **state)
     cli_findings_done(&f);
 }
 
-static void findings_beyond_the_limit_are_counted(void **state)
+TEST(findings_beyond_the_limit_are_counted)
 {
     static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
 
-    (void)state;
     for (size_t i = 0; i < CLI_FINDINGS_MAX + 3; i++)
         cli_add_finding(&f, CLI_NOTE, "claims", "wait", "claim %zu", i);
     cli_findings_text(&f, 0, &page);
     assert_non_null(strstr(page.data, "... and 3 more\n"));
     cli_findings_done(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(findings_are_printed_as_safe_text_and_as_json),
-        cmocka_unit_test(findings_beyond_the_limit_are_counted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_images.c - the output of decant images. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "cli/commands.h"
+#include "lib/test.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
@@ -24,12 +19,11 @@ static const char crons[] =
     "{\"metadata\":{\"namespace\":\"os\",\"name\":\"e\"},\"spec\":{\"managedDataSource\":"
     "\"new\"}}]";
 
-static void the_table_shows_each_image_and_its_state(void **state)
+TEST(the_table_shows_each_image_and_its_state)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     cli_images_table(&(struct cli_text){0}, all, NOW_MS, &page);
     assert_string_equal(page.data, "DATASOURCE  IMAGE     AGE     CHECKED  STATE\n"
                                    "debian      debian-1  3 days  3 h      UpToDate\n"
@@ -43,7 +37,7 @@ static void the_table_shows_each_image_and_its_state(void **state)
 }
 
 /* A managed DataSource is shown in its DataImportCron's row instead. */
-static void only_unmanaged_datasources_get_their_own_row(void **state)
+TEST(only_unmanaged_datasources_get_their_own_row)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autojson json_t *datasources = json_loads(
@@ -58,7 +52,6 @@ static void only_unmanaged_datasources_get_their_own_row(void **state)
     dc_autojson json_t *made = cli_find_unmanaged_datasources(all, datasources);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     cli_images_table(&(struct cli_text){0}, made, NOW_MS, &page);
     assert_string_equal(page.data, "DATASOURCE  IMAGE  AGE     CHECKED  STATE\n"
                                    "debian      disk   2 days  -        Ready\n"
@@ -66,25 +59,14 @@ static void only_unmanaged_datasources_get_their_own_row(void **state)
                                    "    gone\n");
 }
 
-static void json_has_ages_in_seconds_or_null(void **state)
+TEST(json_has_ages_in_seconds_or_null)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
     dc_autojson json_t *made = cli_images_json(all, NOW_MS);
     const json_t *items = json_object_get(made, "items");
 
-    (void)state;
     assert_int_equal(json_array_size(items), 3);
     assert_int_equal(dc_json_int(json_array_get(items, 0), "age_seconds"), 3 * 86400);
     assert_true(dc_json_bool(json_array_get(items, 0), "up_to_date"));
     assert_true(json_is_null(json_object_get(json_array_get(items, 1), "age_seconds")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_shows_each_image_and_its_state),
-        cmocka_unit_test(only_unmanaged_datasources_get_their_own_row),
-        cmocka_unit_test(json_has_ages_in_seconds_or_null)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_kept_volumes.c - what decant doctor reports about the PVs that Decant has kept. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "cli/doctor/check.h"
+#include "lib/test.h"
 
 static bool has_finding(const struct cli_findings *f, enum cli_level level, const char *topic,
                         const char *says)
@@ -30,14 +25,13 @@ static json_t *make_released_volume(const char *name, const char *ns)
                      "status", "phase", "Released");
 }
 
-static void kept_volumes_are_listed_with_a_command(void **state)
+TEST(kept_volumes_are_listed_with_a_command)
 {
     static struct cli_findings f;
     dc_autojson json_t *volumes = json_pack("[o]", make_released_volume("theirs", "shop"));
     const struct cli_observation s = {
         .volumes_ns = "work", .list[CLI_VOLUMES] = {.answer = DC_KUBE_DONE, .body = volumes}};
 
-    (void)state;
     cli_check_kept_volumes(&s, &f);
     assert_int_equal(cli_findings_count(&f, CLI_OK), 1);
     for (int i = 0; i < 30; i++)
@@ -51,7 +45,7 @@ static void kept_volumes_are_listed_with_a_command(void **state)
 }
 
 /* A move by release 0.5.0 left the new PV like this. */
-static void a_retain_policy_that_decant_has_set_is_reported(void **state)
+TEST(a_retain_policy_that_decant_has_set_is_reported)
 {
     static struct cli_findings f;
     static const char *const changes[][3] = {
@@ -71,7 +65,6 @@ static void a_retain_policy_that_decant_has_set_is_reported(void **state)
     const struct cli_observation s = {
         .volumes_ns = "work", .list[CLI_VOLUMES] = {.answer = DC_KUBE_DONE, .body = volumes}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(changes); i++) {
         json_t *changed = json_deep_copy(json_array_get(volumes, 0));
 
@@ -84,14 +77,4 @@ static void a_retain_policy_that_decant_has_set_is_reported(void **state)
     assert_true(has_finding(&f, CLI_NOTE, "volumes", "kubectl patch pv live -p"));
     assert_int_equal(cli_findings_count(&f, CLI_NOTE), 1);
     cli_findings_done(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(kept_volumes_are_listed_with_a_command),
-        cmocka_unit_test(a_retain_policy_that_decant_has_set_is_reported),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

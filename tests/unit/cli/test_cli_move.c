@@ -5,6 +5,7 @@
 #include "cli/protect/move_edits.h"
 #include "cli/protect/space_checks.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "shared/volumes/quota.h"
 
 #define SPEC "{'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}} "
@@ -49,6 +50,15 @@ static const struct scene_case the_edits_include_those_of_earlier_moves[] = {
      "data-db-0: \"fast\" \"2Gi\""},
 };
 
+SCENE_TEST(the_edits_include_those_of_earlier_moves,
+           "r.kind=WorkloadRestore r.spec={'move':{},'claimNames':['data-db-0']} "
+           "r.spec.target={'kind':'StatefulSet','name':'db'} db.kind=StatefulSet "
+           "db.apiVersion=apps/v1 "
+           "db.spec.volumeClaimTemplates=[{'metadata':{'name':'data'}},{'metadata':{'name'"
+           ":'wal'}}] " TEMPLATE "0.spec=" SPEC TEMPLATE "1.spec=" SPEC PVC("a", "data-db-0")
+               PVC("b", "wal-db-0"),
+           describe_edits);
+
 static void describe_quota(struct scene *s)
 {
     dc_autojson json_t *claims = scene_list(s, DC_KUBE_PVC);
@@ -78,6 +88,9 @@ static const struct scene_case all_copies_must_fit_into_a_quota_together[] = {
      ""},
 };
 
+SCENE_TEST(all_copies_must_fit_into_a_quota_together,
+           "q.kind=ResourceQuota " PVC("a", "a") PVC("b", "b"), describe_quota);
+
 static void describe_usage(struct scene *s)
 {
     scene_add(s, true, "%uMi",
@@ -92,26 +105,8 @@ static const struct scene_case statistics_count_only_for_the_volumes_own_file_sy
     {"the file system is much smaller", "a.status.capacity.storage='2Gi'", "0Mi"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(
-            the_edits_include_those_of_earlier_moves,
-            "r.kind=WorkloadRestore r.spec={'move':{},'claimNames':['data-db-0']} "
-            "r.spec.target={'kind':'StatefulSet','name':'db'} db.kind=StatefulSet "
-            "db.apiVersion=apps/v1 "
-            "db.spec.volumeClaimTemplates=[{'metadata':{'name':'data'}},{'metadata':{'name'"
-            ":'wal'}}] " TEMPLATE "0.spec=" SPEC TEMPLATE "1.spec=" SPEC PVC("a", "data-db-0")
-                PVC("b", "wal-db-0"),
-            describe_edits),
-        SCENE_TABLE(all_copies_must_fit_into_a_quota_together,
-                    "q.kind=ResourceQuota " PVC("a", "a") PVC("b", "b"), describe_quota),
-        SCENE_TABLE(statistics_count_only_for_the_volumes_own_file_system,
-                    PVC("a", "a") "a.status.capacity.storage='1Gi' "
-                                  "pods=[{},{'volume':[{'pvcRef':{'name':'a','namespace':'n'},"
-                                  "'capacityBytes':1073741824,'usedBytes':536870912}]}] ",
-                    describe_usage),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(statistics_count_only_for_the_volumes_own_file_system,
+           PVC("a", "a") "a.status.capacity.storage='1Gi' "
+                         "pods=[{},{'volume':[{'pvcRef':{'name':'a','namespace':'n'},"
+                         "'capacityBytes':1073741824,'usedBytes':536870912}]}] ",
+           describe_usage);

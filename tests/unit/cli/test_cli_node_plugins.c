@@ -5,6 +5,7 @@
 
 #include "cli/doctor/check.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #define READY      ".status.conditions=[{'type':'Ready','status':'True'}] "
 #define CONTAINERS ".spec.template.spec.containers"
@@ -76,12 +77,4 @@ static const struct scene_case broken_node_plugins_and_snapshot_controllers_are_
      "controller.kind=null set" CONTAINERS ".1.args=null", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(broken_node_plugins_and_snapshot_controllers_are_reported, BASE,
-                    list_problems),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(broken_node_plugins_and_snapshot_controllers_are_reported, BASE, list_problems);

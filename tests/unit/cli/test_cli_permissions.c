@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_permissions.c - the permissions that decant doctor checks. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "cli/doctor/check.h"
+#include "lib/test.h"
 
 static bool are_equal(const char *a, const char *b)
 {
     return (!a && !b) || (a && b && strcmp(a, b) == 0);
 }
 
-static void permissions_are_read_from_the_rbac_manifests(void **state)
+TEST(permissions_are_read_from_the_rbac_manifests)
 {
     static const struct cli_permission wanted[] = {
         {"decant-controller", NULL, "", "persistentvolumes", NULL, "patch", true},
@@ -34,7 +29,6 @@ static void permissions_are_read_from_the_rbac_manifests(void **state)
     static struct cli_permissions rights;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(cli_permissions_read("system", "volumes", NULL, &rights, &err), 0);
     assert_true(rights.n > 40 &&
                 rights.n < CLI_PERMISSIONS_MAX); /* The list is not truncated. */
@@ -62,7 +56,7 @@ static void permissions_are_read_from_the_rbac_manifests(void **state)
     cli_permissions_done(&rights);
 }
 
-static void unused_roles_are_not_required(void **state)
+TEST(unused_roles_are_not_required)
 {
     dc_autojson json_t *deployment =
         json_pack("{s{s{s{s[{s[s]}]}}}}", "spec", "template", "spec", "containers", "args",
@@ -70,7 +64,6 @@ static void unused_roles_are_not_required(void **state)
     static struct cli_permissions rights;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(cli_permissions_read("system", "volumes", deployment, &rights, &err), 0);
     assert_true(rights.n > 40);
     for (size_t i = 0; i < rights.n; i++) {
@@ -80,7 +73,7 @@ static void unused_roles_are_not_required(void **state)
     cli_permissions_done(&rights);
 }
 
-static void an_access_review_specifies_account_and_resource(void **state)
+TEST(an_access_review_specifies_account_and_resource)
 {
     const struct cli_permission right = {.account = "decant-controller",
                                          .group = "storage.k8s.io",
@@ -95,7 +88,6 @@ static void an_access_review_specifies_account_and_resource(void **state)
     dc_autojson json_t *a = cli_make_access_review(&right, "s"),
                        *b = cli_make_access_review(&below, "s");
 
-    (void)state;
     assert_string_equal(dc_json_str(a, "spec.user"),
                         "system:serviceaccount:s:decant-controller");
     assert_string_equal(json_string_value(json_array_get(dc_json_at(a, "spec.groups"), 1)),
@@ -109,14 +101,4 @@ static void an_access_review_specifies_account_and_resource(void **state)
     assert_string_equal(dc_json_str(b, "spec.resourceAttributes.subresource"), "status");
     assert_string_equal(dc_json_str(b, "spec.resourceAttributes.namespace"), "v");
     assert_string_equal(dc_json_str(b, "spec.resourceAttributes.name"), "x");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(permissions_are_read_from_the_rbac_manifests),
-        cmocka_unit_test(unused_roles_are_not_required),
-        cmocka_unit_test(an_access_review_specifies_account_and_resource)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cli/test_cli_proof_report.c - the output formats of decant doctor --storage-class. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "cli/common/text_output.h"
 #include "cli/doctor/class_test/class_test.h"
+#include "lib/test.h"
 #include "runtime/storage/traits.h"
 
 /* Returns what the test prints as its report, in a static buffer. */
@@ -40,7 +36,7 @@ static bool report_contains(const char *expected)
     return strstr(print_report(&p), expected);
 }
 
-static void prints_traits_to_paste_into_the_csi_driver(void **state)
+TEST(prints_traits_to_paste_into_the_csi_driver)
 {
     const struct cli_settings settings = {0};
     dc_autojson json_t *advice = json_array();
@@ -54,7 +50,6 @@ static void prints_traits_to_paste_into_the_csi_driver(void **state)
     struct class_test p = {
         .settings = &settings, .class = class, .csi_drivers = drivers, .advice = advice};
 
-    (void)state;
     class_test_conclude(&p, DC_ANNOTATION_EXACT_RESTORES, "true", "measured");
     class_test_conclude(&p, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, "true", "already declared");
     class_test_advise(&p, DC_ANNOTATION_ZEROED, "true", "only a guess");
@@ -69,19 +64,9 @@ static void prints_traits_to_paste_into_the_csi_driver(void **state)
     assert_null(strstr(print_report(&p), "CSIDriver"));
 }
 
-static void prints_json_and_yaml(void **state)
+TEST(prints_json_and_yaml)
 {
-    (void)state;
     assert_true(report_contains("\"storageClass\":"));
     cli_use_yaml();
     assert_true(report_contains("storageClass: fast\n"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(prints_traits_to_paste_into_the_csi_driver),
-        cmocka_unit_test(prints_json_and_yaml)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

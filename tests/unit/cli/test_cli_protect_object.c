@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_protect_object.c - the objects of decant snapshot, restore, backup and hold. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "cli/commands.h"
+#include "lib/test.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
-static void workloads_are_parsed_in_kubectl_spellings(void **state)
+TEST(workloads_are_parsed_in_kubectl_spellings)
 {
     static const struct {
         const char *text, *group, *kind, *name;
@@ -27,7 +22,6 @@ static void workloads_are_parsed_in_kubectl_spellings(void **state)
     };
     static const char *const wrong[] = {"db", "statefulset/", "/db", "job/db", "s/db", ""};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *workload = NULL;
         struct dc_err err = {0};
@@ -46,7 +40,7 @@ static void workloads_are_parsed_in_kubectl_spellings(void **state)
     }
 }
 
-static void manifests_get_timestamped_names_and_the_options(void **state)
+TEST(manifests_get_timestamped_names_and_the_options)
 {
     const struct cli_restore plain = {.snapshot = "monday"};
     const struct cli_restore full = {"back", "monday", "fast", true, CLI_UNDO_NEVER, NULL};
@@ -55,7 +49,6 @@ static void manifests_get_timestamped_names_and_the_options(void **state)
     dc_autojson json_t *restore = cli_restore_make("n", &full, source, NOW_MS);
     dc_autojson json_t *other = cli_restore_make("n", &plain, source, NOW_MS);
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(snapshot, "metadata.name"), "db-20260101-000000");
     assert_string_equal(dc_json_text_or_empty(snapshot, "spec.source.name"), "db");
     assert_string_equal(dc_json_text_or_empty(restore, "metadata.name"), "back");
@@ -71,7 +64,7 @@ static void manifests_get_timestamped_names_and_the_options(void **state)
     assert_string_equal(dc_json_text_or_empty(restore, "spec.undo.policy"), "Never");
 }
 
-static void a_restore_targets_the_workload_or_its_pvcs(void **state)
+TEST(a_restore_targets_the_workload_or_its_pvcs)
 {
     static const char *const rows[][2] = {
         {"{\"kind\":\"StatefulSet\",\"name\":\"db\"}",
@@ -82,7 +75,6 @@ static void a_restore_targets_the_workload_or_its_pvcs(void **state)
          "{\"kind\":\"PersistentVolumeClaim\"}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *snapshot =
             json_pack("{s{so}}", "spec", "source", json_loads(rows[i][0], 0, NULL));
@@ -109,7 +101,7 @@ static json_t *parse_quoted_json(const char *format, const char *part)
 #define TAKEN "'schedule':{'uid':'u','number':2,'request':'r'},"
 #define READY TAKEN "'phase':'Succeeded','readyToUse':true"
 
-static void a_backup_succeeds_only_when_it_is_stored_completely(void **state)
+TEST(a_backup_succeeds_only_when_it_is_stored_completely)
 {
     static const struct {
         const char *schedule, *snapshot, *export; /* Each status, or NULL for no object. */
@@ -138,7 +130,6 @@ static void a_backup_succeeds_only_when_it_is_stored_completely(void **state)
          "is stored. Left out of a: owners"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *schedule =
             parse_quoted_json("{'metadata':{'name':'db'},'status':{", rows[i].schedule);
@@ -170,7 +161,7 @@ static void a_backup_succeeds_only_when_it_is_stored_completely(void **state)
     }
 }
 
-static void a_backup_fails_if_no_reader_pod_can_run(void **state)
+TEST(a_backup_fails_if_no_reader_pod_can_run)
 {
     dc_autojson json_t *schedule =
         parse_quoted_json("{'metadata':{'name':'db'},'status':{", "");
@@ -187,33 +178,18 @@ static void a_backup_fails_if_no_reader_pod_can_run(void **state)
             "'conditions':[{'type':'Ready','reason':'ReaderBlocked','message':'quota'}]"));
     dc_autobuf struct dc_buf text = DC_BUF(1024);
 
-    (void)state;
     assert_int_equal(cli_backup_progress(schedule, "s", snapshot, exports, &(size_t){0}, &text),
                      CLI_FAILED);
     assert_non_null(strstr(text.data, "cannot store s: quota"));
 }
 
-static void changing_one_hold_keeps_the_others(void **state)
+TEST(changing_one_hold_keeps_the_others)
 {
     dc_autojson json_t *export = parse_quoted_json("{'spec':{", "'holds':['a','b']");
     dc_autojson json_t *again = cli_holds_make(export, "b", false),
                        *released = cli_holds_make(export, "a", true);
 
-    (void)state;
     assert_true(json_equal(again, dc_json_at(export, "spec.holds")));
     assert_int_equal(json_array_size(released), 1);
     assert_string_equal(json_string_value(json_array_get(released, 0)), "b");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(workloads_are_parsed_in_kubectl_spellings),
-        cmocka_unit_test(manifests_get_timestamped_names_and_the_options),
-        cmocka_unit_test(a_restore_targets_the_workload_or_its_pvcs),
-        cmocka_unit_test(a_backup_succeeds_only_when_it_is_stored_completely),
-        cmocka_unit_test(a_backup_fails_if_no_reader_pod_can_run),
-        cmocka_unit_test(changing_one_hold_keeps_the_others)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

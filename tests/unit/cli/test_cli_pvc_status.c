@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_pvc_status.c - the progress of PVCs, as decant status shows it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "cli/common/pvc_status.h"
+#include "lib/test.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
@@ -55,7 +50,7 @@ static const char claims[] =
 static const char populations[] = "[" POPULATION("b-fills", "u1", FILLING) "," POPULATION(
     "a-done", "u2", DONE) "," POPULATION("c-waits", "u3", WAITING) "]";
 
-static void rates_are_parsed_and_invalid_ones_are_zero(void **state)
+TEST(rates_are_parsed_and_invalid_ones_are_zero)
 {
     static const struct {
         const char *text;
@@ -74,12 +69,11 @@ static void rates_are_parsed_and_invalid_ones_are_zero(void **state)
         {"1e300 MiB/s", 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
         assert_true(cli_parse_rate(cases[i].text) == cases[i].rate);
 }
 
-static void a_pvc_gets_its_progress_from_its_own_population(void **state)
+TEST(a_pvc_gets_its_progress_from_its_own_population)
 {
     dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Pending"));
     dc_autojson json_t *mine = parse_json(POPULATION("b", "u1", FILLING));
@@ -88,7 +82,6 @@ static void a_pvc_gets_its_progress_from_its_own_population(void **state)
     struct cli_claim c;
     uint64_t eta = 0;
 
-    (void)state;
     assert_true(cli_claim_read(claim, mine, NOW_MS, &c));
     assert_string_equal(c.phase, "Filling");
     assert_true(c.percent > 42.16 && c.percent < 42.18);
@@ -124,25 +117,23 @@ static void a_pvc_gets_its_progress_from_its_own_population(void **state)
     assert_false(cli_claim_read(foreign, NULL, NOW_MS, &c));
 }
 
-static void a_bound_pvc_without_a_population_is_done(void **state)
+TEST(a_bound_pvc_without_a_population_is_done)
 {
     dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Bound"));
     struct cli_claim c;
 
-    (void)state;
     assert_true(cli_claim_read(claim, NULL, NOW_MS, &c));
     assert_string_equal(c.phase, "Bound");
     assert_true(cli_claim_is_done(&c));
 }
 
-static void bound_does_not_mean_populated(void **state)
+TEST(bound_does_not_mean_populated)
 {
     dc_autojson json_t *claim = parse_json(CLAIM("b", "u1", "Bound"));
     dc_autojson json_t *done = parse_json(POPULATION("b", "u1", DONE));
     dc_autojson json_t *failed = parse_json(POPULATION("b", "u1", "\"phase\":\"Failed\""));
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "claimRef", "uid", "u1");
 
-    (void)state;
     assert_false(cli_claim_is_unpopulated(claim, NULL, done));
     assert_true(cli_claim_is_unpopulated(claim, NULL, failed));
     assert_true(cli_claim_is_unpopulated(claim, volume, NULL));
@@ -165,7 +156,7 @@ static void assert_contains(const char *text, const char *what)
         fail_msg("no \"%s\" in\n%s", what, text);
 }
 
-static void the_table_lists_unfinished_pvcs_first(void **state)
+TEST(the_table_lists_unfinished_pvcs_first)
 {
     static const char *const wanted =
         "PVC      PHASE      PROGRESS                        RATE           ETA       NODE\n"
@@ -181,21 +172,19 @@ static void the_table_lists_unfinished_pvcs_first(void **state)
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     make_list(&shown, c, p);
     assert_int_equal(shown.n, 4);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_string_equal(page.data, wanted);
 }
 
-static void a_small_terminal_gets_fewer_rows(void **state)
+TEST(a_small_terminal_gets_fewer_rows)
 {
     dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
     size_t lines = 0;
 
-    (void)state;
     make_list(&shown, c, p);
     cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
                             shown.claims, shown.n, &page);
@@ -209,13 +198,12 @@ static void a_small_terminal_gets_fewer_rows(void **state)
     assert_contains(page.data, "4 PVCs: ");
 }
 
-static void a_log_gets_one_line_for_each_pvc(void **state)
+TEST(a_log_gets_one_line_for_each_pvc)
 {
     dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     make_list(&shown, c, p);
     for (size_t i = 0; i < shown.n; i++)
         cli_format_status_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i],
@@ -228,7 +216,7 @@ static void a_log_gets_one_line_for_each_pvc(void **state)
 }
 
 /* Text from the cluster must not be able to control the reader's terminal. */
-static void control_characters_are_replaced(void **state)
+TEST(control_characters_are_replaced)
 {
     dc_autojson json_t *p = parse_json("[" POPULATION(
         "e", "u",
@@ -238,18 +226,16 @@ static void control_characters_are_replaced(void **state)
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     make_list(&shown, none, p);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_contains(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
 }
 
-static void json_has_null_for_unknown_numbers(void **state)
+TEST(json_has_null_for_unknown_numbers)
 {
     dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
-    (void)state;
     make_list(&shown, c, p);
     dc_autojson json_t *fills = cli_claim_json(&shown.claims[0]);
     assert_string_equal(dc_json_str(fills, "name"), "b-fills");
@@ -262,7 +248,7 @@ static void json_has_null_for_unknown_numbers(void **state)
     assert_string_equal(dc_json_str(waits, "last_error"), "there is no Import");
 }
 
-static void table_fits_80_columns(void **state)
+TEST(table_fits_80_columns)
 {
     const struct cli_claim c = {.ns = "production",
                                 .name = "a-name-of-23-characters",
@@ -274,7 +260,6 @@ static void table_fits_80_columns(void **state)
                                 .last_error = ""};
     dc_autobuf struct dc_buf page = DC_BUF(4096);
 
-    (void)state;
     cli_format_status_table(
         &(struct cli_text){.namespaces = true, .columns = 80, .color = true}, &c, 1, &page);
     assert_int_equal(cli_count_rows(page.data, 80), 3);
@@ -283,7 +268,7 @@ static void table_fits_80_columns(void **state)
     assert_int_equal(cli_count_rows("\033[31m1234\033[m\n12345\n\n", 4), 4);
 }
 
-static void a_long_pvc_name_gets_its_own_line(void **state)
+TEST(a_long_pvc_name_gets_its_own_line)
 {
     const struct cli_claim c = {
         .ns = "monitoring",
@@ -296,28 +281,8 @@ static void a_long_pvc_name_gets_its_own_line(void **state)
         .last_error = ""};
     dc_autobuf struct dc_buf page = DC_BUF(4096);
 
-    (void)state;
     cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 80}, &c, 1,
                             &page);
     assert_non_null(strstr(page.data, c.name));
     assert_int_equal(cli_count_rows(page.data, 80), cli_count_rows(page.data, 0));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(table_fits_80_columns),
-        cmocka_unit_test(a_long_pvc_name_gets_its_own_line),
-        cmocka_unit_test(rates_are_parsed_and_invalid_ones_are_zero),
-        cmocka_unit_test(a_pvc_gets_its_progress_from_its_own_population),
-        cmocka_unit_test(a_bound_pvc_without_a_population_is_done),
-        cmocka_unit_test(bound_does_not_mean_populated),
-        cmocka_unit_test(the_table_lists_unfinished_pvcs_first),
-        cmocka_unit_test(a_small_terminal_gets_fewer_rows),
-        cmocka_unit_test(a_log_gets_one_line_for_each_pvc),
-        cmocka_unit_test(control_characters_are_replaced),
-        cmocka_unit_test(json_has_null_for_unknown_numbers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

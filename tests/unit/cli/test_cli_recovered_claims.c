@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_recovered_claims.c - when a recovered PVC counts as used, and when its VM owns it. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "cli/backups/recovered_claims.h"
 #include "kube/vm_state.h"
@@ -57,13 +58,6 @@ static const struct scene_case a_pvc_is_tied_to_its_workload[] = {
     {"the VM's TPM state", "c#" DC_LABEL_VM_STATE "=w", "owner=w controller"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_pvc_is_tied_to_its_workload,
-                    "c.kind=PersistentVolumeClaim c.spec.volumeName=pv w.kind=VirtualMachine ",
-                    describe_claim),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_pvc_is_tied_to_its_workload,
+           "c.kind=PersistentVolumeClaim c.spec.volumeName=pv w.kind=VirtualMachine ",
+           describe_claim);

@@ -2,6 +2,7 @@
 /* test_cli_recovered_classes.c - the StorageClasses that `backups recover` chooses. */
 #include "cli/backups/storage_classes.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "recovery/volumes.h"
 #include "runtime/move_names.h"
 #include "runtime/storage/storage_class.h"
@@ -46,6 +47,8 @@ static const struct scene_case classes_work_in_the_new_cluster[] = {
     {"that class is mapped to another", SCHEDULE "option='gone=fast'", "fast"},
 };
 
+SCENE_TEST(classes_work_in_the_new_cluster, K3S, choose_classes);
+
 #define ORIGINAL(more) "d@" DC_ANNOTATION_ORIGINAL "='{\\'storageClassName\\':" more "}' "
 #define TEMPLATE                                                                               \
     "s.kind=StatefulSet s.spec.volumeClaimTemplates=[{'metadata':{'name':'data'},'spec':{}}] " \
@@ -84,13 +87,4 @@ static const struct scene_case pvcs_that_differ_from_their_manifest_are_protecte
      "spec.storageClassName"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(classes_work_in_the_new_cluster, K3S, choose_classes),
-        SCENE_TABLE(pvcs_that_differ_from_their_manifest_are_protected, K3S PVC,
-                    list_protected_fields),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(pvcs_that_differ_from_their_manifest_are_protected, K3S PVC, list_protected_fields);

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/doctor/check_rollouts.c: which unready pods stall the update of a DaemonSet on ten nodes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "cli/doctor/check.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 
 #define PENDING "status: {phase: Pending}"
 #define READY(is, since)                                                    \
@@ -18,7 +13,7 @@
     "', lastTransitionTime: '1970-01-01T00:" since ":00Z'}]}"
 #define ROLLING(limit) "type: RollingUpdate, rollingUpdate: {" limit "}"
 
-static void stalled_updates_are_reported(void **state)
+TEST(stalled_updates_are_reported)
 {
     static const struct {
         const char *strategy, *owner, *pod;
@@ -39,7 +34,6 @@ static void stalled_updates_are_reported(void **state)
     static struct cli_observation s = {.now_ms = 600000, .stuck_after_s = 300};
     static struct cli_findings f;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autofree char *text =
             dc_asprintf("sets: [{metadata: {uid: set}, spec: {updateStrategy: {%s}}, status: "
@@ -59,11 +53,4 @@ static void stalled_updates_are_reported(void **state)
             fail_msg("%zu findings for %s", f.n, text);
         cli_findings_done(&f);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(stalled_updates_are_reported)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_session.c - API requests against a scripted server, and exit codes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -17,6 +11,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/wait.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 
 #define BODY(text) .body = (text), .len = sizeof(text) - 1
 
@@ -51,13 +46,12 @@ static void close_session(struct cli_session *s, struct t_server *server)
 static const struct dc_kube_request get = {.verb = DC_KUBE_GET,
                                            .ref = {DC_KUBE_NAMESPACE, NULL, "x", NULL}};
 
-static void an_invalid_request_does_not_affect_concurrent_ones(void **state)
+TEST(an_invalid_request_does_not_affect_concurrent_ones)
 {
     static const struct t_reply script[] = {{BODY("{\"kind\":\"Namespace\"}")}};
     struct cli_api_call q[3] = {{.request = get}, {.request = get}, {.request = get}};
     struct cli_session s;
 
-    (void)state;
     q[1].request.ref.name = "../x"; /* This name is rejected before it is sent. */
     struct t_server *server = open_session(&s, script, DC_LEN(script));
     cli_send_requests(&s, q, DC_LEN(q));
@@ -71,7 +65,7 @@ static void an_invalid_request_does_not_affect_concurrent_ones(void **state)
     close_session(&s, server);
 }
 
-static void a_list_continues_after_an_expired_token(void **state)
+TEST(a_list_continues_after_an_expired_token)
 {
     static const struct t_reply script[] = {
         {BODY("{\"metadata\":{\"continue\":\"more\"},\"items\":[{\"n\":1},{\"n\":2}]}")},
@@ -83,7 +77,6 @@ static void a_list_continues_after_an_expired_token(void **state)
     struct dc_err err = {0};
     struct cli_session s;
 
-    (void)state;
     struct t_server *server = open_session(&s, script, DC_LEN(script));
     assert_int_equal(cli_list(&s, &list, &all, &err), DC_KUBE_DONE);
     assert_int_equal(json_array_size(all), 3);
@@ -98,13 +91,12 @@ static void a_list_continues_after_an_expired_token(void **state)
 }
 
 /* The server never responds, so only the interruption can end the request. */
-static void an_interruption_cancels_a_pending_request(void **state)
+TEST(an_interruption_cancels_a_pending_request)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     struct cli_api_call q = {.request = get};
     struct cli_session s;
 
-    (void)state;
     struct t_server *server = open_session(&s, script, DC_LEN(script));
     uint64_t begun = dc_clock_ns();
     s.interrupted = true;
@@ -122,7 +114,7 @@ static void an_interruption_cancels_a_pending_request(void **state)
              " controller-namespace=storage\"}")                                   \
     }
 
-static void role_is_checked_without_access_reviews(void **state)
+TEST(role_is_checked_without_access_reviews)
 {
     static const struct t_reply script[] = {
         POLICY_REPLY("granted"),
@@ -136,7 +128,6 @@ static void role_is_checked_without_access_reviews(void **state)
     char command[CLI_GRANT_COMMAND_SIZE] = "";
     struct cli_session s;
 
-    (void)state;
     struct t_server *server = open_session(&s, script, DC_LEN(script));
     for (size_t i = 0; i < DC_LEN(expected); i++)
         assert_int_equal(cli_check_role(&s, "r", "create", DC_KUBE_CLONE, command),
@@ -146,29 +137,11 @@ static void role_is_checked_without_access_reviews(void **state)
     close_session(&s, server);
 }
 
-static void policy_rejection_has_no_preamble(void **state)
-{
-    static const struct t_reply script[] = {
-        {.status = 422,
-         BODY("{\"kind\":\"Status\",\"message\":\"x is forbidden: ValidatingAdmissionPolicy "
-              "'decant-a' with binding 'decant-a' denied request: use another class\"}")}};
-    struct cli_api_call q = {.request = get};
-    struct cli_session s;
-
-    (void)state;
-    struct t_server *server = open_session(&s, script, DC_LEN(script));
-    cli_send_requests(&s, &q, 1);
-    assert_string_equal(q.err.msg, "use another class");
-    cli_api_call_done(&q);
-    close_session(&s, server);
-}
-
-static void transfer_has_bar_rate_and_eta(void **state)
+TEST(transfer_has_bar_rate_and_eta)
 {
     dc_autobuf struct dc_buf line = DC_BUF(4096);
     struct cli_session s = {.settings = &settings};
 
-    (void)state;
     copy_rate_add(&s.transfer_rate, dc_clock_ns() - DC_NS_PER_S, &(struct dc_fill_progress){0});
     cli_describe_transfer(&s, DC_GIB, 4 * DC_GIB, &line);
     assert_non_null(strstr(line.data, " 25% ["));
@@ -178,7 +151,23 @@ static void transfer_has_bar_rate_and_eta(void **state)
     assert_null(strstr(line.data, "iB/s"));
 }
 
-static void each_kind_of_error_has_its_exit_code(void **state)
+TEST(policy_rejection_has_no_preamble)
+{
+    static const struct t_reply script[] = {
+        {.status = 422,
+         BODY("{\"kind\":\"Status\",\"message\":\"x is forbidden: ValidatingAdmissionPolicy "
+              "'decant-a' with binding 'decant-a' denied request: use another class\"}")}};
+    struct cli_api_call q = {.request = get};
+    struct cli_session s;
+
+    struct t_server *server = open_session(&s, script, DC_LEN(script));
+    cli_send_requests(&s, &q, 1);
+    assert_string_equal(q.err.msg, "use another class");
+    cli_api_call_done(&q);
+    close_session(&s, server);
+}
+
+TEST(each_kind_of_error_has_its_exit_code)
 {
     static const struct {
         enum dc_err_kind kind;
@@ -190,7 +179,6 @@ static void each_kind_of_error_has_its_exit_code(void **state)
                  {DC_BAD_INPUT, COPY_EXIT_CLUSTER},
                  {DC_NO_MEMORY, COPY_EXIT_INTERNAL}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_err err = {.kind = cases[i].kind};
 
@@ -214,15 +202,5 @@ static int drop_path(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_invalid_request_does_not_affect_concurrent_ones),
-        cmocka_unit_test(a_list_continues_after_an_expired_token),
-        cmocka_unit_test(an_interruption_cancels_a_pending_request),
-        cmocka_unit_test(role_is_checked_without_access_reviews),
-        cmocka_unit_test(transfer_has_bar_rate_and_eta),
-        cmocka_unit_test(policy_rejection_has_no_preamble),
-        cmocka_unit_test(each_kind_of_error_has_its_exit_code),
-    };
-
-    return cmocka_run_group_tests(tests, make_path, drop_path);
+    return t_run_tests(make_path, drop_path);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_snapshots.c - the output of decant snapshots. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "cli/commands.h"
+#include "lib/test.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
@@ -27,12 +22,11 @@ static const char snapshots[] =
     "{\"metadata\":{\"namespace\":\"shop\",\"name\":\"new\"},\"spec\":{\"source\":{\"kind\":"
     "\"Pod\",\"name\":\"p\"}}}]";
 
-static void the_table_shows_each_snapshot_and_its_state(void **state)
+TEST(the_table_shows_each_snapshot_and_its_state)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), wide = DC_BUF(1 << 16);
 
-    (void)state;
     cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
     assert_string_equal(page.data, "SNAPSHOT  SOURCE          AGE     VOLUMES  STATE\n"
                                    "monday    statefulset/db  3 days  1/1      Ready\n"
@@ -45,7 +39,7 @@ static void the_table_shows_each_snapshot_and_its_state(void **state)
     assert_non_null(strstr(wide.data, "\nshop       monday "));
 }
 
-static void the_note_says_whether_a_group_snapshot_was_used(void **state)
+TEST(the_note_says_whether_a_group_snapshot_was_used)
 {
     static const char *const rows[][2] = {
         {"{\"used\":true}",
@@ -56,7 +50,6 @@ static void the_note_says_whether_a_group_snapshot_was_used(void **state)
          "    pods were running; no groups\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
         dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
@@ -68,12 +61,11 @@ static void the_note_says_whether_a_group_snapshot_was_used(void **state)
     }
 }
 
-static void warnings_come_first(void **state)
+TEST(warnings_come_first)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     assert_true(dc_json_append(
         json_object_get(json_array_get(all, 0), "status"), "sourceIndications",
         json_pack("{ss ss}", "indication", "PartialSnapshot", "message", "one is missing")));
@@ -89,7 +81,7 @@ static json_t *make_export(const char *ns, const char *name, const char *time)
                      "type", "Ready", "status", time ? "True" : "False", "message", "no login");
 }
 
-static void a_schedule_shows_its_backups_and_drills(void **state)
+TEST(a_schedule_shows_its_backups_and_drills)
 {
     dc_autojson json_t *all = json_pack(
         "[{s{ss ss} s{ss s{ss ss}} s{ss ss s[{ss ss ss}]}}]", "metadata", "namespace", "shop",
@@ -103,7 +95,6 @@ static void a_schedule_shows_its_backups_and_drills(void **state)
     const json_t *item = json_array_get(json_object_get(made, "items"), 0);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    (void)state;
     cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
     assert_string_equal(page.data,
                         "SNAPSHOT  SOURCE  AGE     VOLUMES  STATE\n"
@@ -143,29 +134,15 @@ static void a_schedule_shows_its_backups_and_drills(void **state)
     assert_non_null(strstr(page.data, "near: 6 days ago (warning: denied), "));
 }
 
-static void json_has_ages_in_seconds_or_null(void **state)
+TEST(json_has_ages_in_seconds_or_null)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
     dc_autojson json_t *made = cli_snapshots_json(all, NULL, NOW_MS);
     const json_t *items = json_object_get(made, "items");
 
-    (void)state;
     assert_int_equal(json_array_size(items), 3);
     assert_int_equal(dc_json_int(json_array_get(items, 0), "age_seconds"), 3 * 86400);
     assert_true(dc_json_bool(json_array_get(items, 0), "ready"));
     assert_int_equal(dc_json_int(json_array_get(items, 1), "volumes_ready"), 1);
     assert_true(json_is_null(json_object_get(json_array_get(items, 1), "age_seconds")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_shows_each_snapshot_and_its_state),
-        cmocka_unit_test(the_note_says_whether_a_group_snapshot_was_used),
-        cmocka_unit_test(warnings_come_first),
-        cmocka_unit_test(a_schedule_shows_its_backups_and_drills),
-        cmocka_unit_test(json_has_ages_in_seconds_or_null),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

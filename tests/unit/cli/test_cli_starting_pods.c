@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cli/test_cli_starting_pods.c - what doctor reports while a DaemonSet replaces its pods. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,11 +75,4 @@ static const struct scene_case a_rollout_in_progress_is_not_an_error[] = {
     {"no other agent is ready", "a=null", "note:agents:wait wrong:agents note:plugins:wait"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_rollout_in_progress_is_not_an_error, BASE, list_problems),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_rollout_in_progress_is_not_an_error, BASE, list_problems);

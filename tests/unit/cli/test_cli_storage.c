@@ -7,6 +7,7 @@
 #include "cli/doctor/class_test/conclusions.h"
 #include "cli/doctor/storage_traits.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 
@@ -18,9 +19,8 @@
 #define DRIVER_DECLARES(trait, value) \
     "unlisted.kind=CSIDriver unlisted@" DC_ANNOTATION_##trait "='" value "' "
 
-static void exactness_needs_an_exact_copy(void **state)
+TEST(exactness_needs_an_exact_copy)
 {
-    (void)state;
     assert_int_equal(class_test_judge_copy("", ""), CLASS_TEST_EXACT);
     assert_int_equal(class_test_judge_copy("ACLs", "ACLs"), CLASS_TEST_EXACT);
     assert_int_equal(class_test_judge_copy("ACLs", "owners, ACLs"), CLASS_TEST_LOSSY);
@@ -36,7 +36,7 @@ static void exactness_needs_an_exact_copy(void **state)
     }
 }
 
-static void direct_mode_is_safe_only_if_both_volume_modes_pass(void **state)
+TEST(direct_mode_is_safe_only_if_both_volume_modes_pass)
 {
     static const struct {
         enum dc_err_kind one, other;
@@ -49,7 +49,6 @@ static void direct_mode_is_safe_only_if_both_volume_modes_pass(void **state)
         {DC_UNSUPPORTED, DC_CORRUPT, CLASS_TEST_UNSAFE, CLASS_TEST_UNDECIDED},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const enum dc_err_kind one = rows[i].one, other = rows[i].other;
 
@@ -60,9 +59,8 @@ static void direct_mode_is_safe_only_if_both_volume_modes_pass(void **state)
     }
 }
 
-static void a_passed_test_overrides_nothing(void **state)
+TEST(a_passed_test_overrides_nothing)
 {
-    (void)state;
     for (enum dc_trait known = 0; known <= DC_TRAIT_YES; known++) {
         assert_int_equal(class_test_judge_safety(known, CLASS_TEST_SAFE),
                          known == DC_TRAIT_UNKNOWN ? DC_TRAIT_YES : DC_TRAIT_UNKNOWN);
@@ -93,6 +91,8 @@ static const struct scene_case one_restore_does_not_overrule_a_known_trait[] = {
      DRIVER_DECLARES(SNAPSHOTS_OUTLIVE_VOLUME, "true"), "1 2"},
 };
 
+SCENE_TEST(one_restore_does_not_overrule_a_known_trait, BASE, add_trusted_counts);
+
 static void add_deletions(struct scene *s)
 {
     const json_t *volume = scene_get(s, "pv"), *class = scene_get(s, "class");
@@ -108,6 +108,8 @@ static const struct scene_case only_new_private_volumes_are_deleted[] = {
     {"a static PV", "pv@" DC_ANNOTATION_PROVISIONED_BY "=null", ""},
     {"a PV that Kubernetes has matched", "pv@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes", ""},
 };
+
+SCENE_TEST(only_new_private_volumes_are_deleted, BASE, add_deletions);
 
 static void add_warnings(struct scene *s)
 {
@@ -134,6 +136,8 @@ static const struct scene_case warnings_about_unknown_storage_suggest_the_class_
     {"and exact when read-only",
      DECLARE(SNAPSHOTS_RESTORABLE, "true") DECLARE(EXACT_RESTORES, "read-only"), ""},
 };
+
+SCENE_TEST(warnings_about_unknown_storage_suggest_the_class_test, BASE, add_warnings);
 
 static void add_leftovers(struct scene *s)
 {
@@ -165,6 +169,8 @@ static const struct scene_case leftovers_of_a_killed_class_test_are_reported[] =
      "StorageClass decant-proof"},
 };
 
+SCENE_TEST(leftovers_of_a_killed_class_test_are_reported, BASE, add_leftovers);
+
 #define PATH(key, path) \
     key ".kind=PersistentVolume " key ".spec.csi.volumeAttributes.subvolumePath='" path "' "
 #define LOSSY DECLARE(EXACT_RESTORES, "false")
@@ -187,12 +193,20 @@ static const struct scene_case views_of_earlier_versions_are_reported[] = {
     {"a PV whose loss is recorded", LOSSY "pv@" DC_ANNOTATION_NOT_PRESERVED "=links", ""},
 };
 
+SCENE_TEST(views_of_earlier_versions_are_reported,
+           BASE " pv.status.phase=Bound pv@" DC_ANNOTATION_POPULATED "=yes "
+                "pv.spec={'storageClassName':'class','accessModes':['ReadOnlyMany']} "
+                "pv.spec.claimRef={'namespace':'n','name':'data','uid':'u'} "
+                "data={'kind':'Population','status':{'strategy':'csi'}} "
+                "data.metadata.ownerReferences=[{'uid':'u'}]",
+           add_leftovers);
+
 static json_t *make_annotated(const char *key, const char *value)
 {
     return json_pack("{s{s{ss}}}", "metadata", "annotations", key, value);
 }
 
-static void only_a_measurement_replaces_a_trait_of_the_driver(void **state)
+TEST(only_a_measurement_replaces_a_trait_of_the_driver)
 {
     const char *key = DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME;
     dc_autojson json_t *class = make_annotated(key, "false"),
@@ -204,34 +218,8 @@ static void only_a_measurement_replaces_a_trait_of_the_driver(void **state)
     dc_autojson json_t *overridden = cli_select_driver_annotations(class, NULL, driver);
     dc_autojson json_t *measured = cli_select_driver_annotations(class, advice, driver);
 
-    (void)state;
     assert_string_equal(json_string_value(json_object_get(declared, key)), "false");
     assert_non_null(overridden);
     assert_int_equal(json_object_size(overridden), 0);
     assert_string_equal(json_string_value(json_object_get(measured, key)), "false");
-}
-
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(one_restore_does_not_overrule_a_known_trait, BASE, add_trusted_counts),
-        SCENE_TABLE(only_new_private_volumes_are_deleted, BASE, add_deletions),
-        SCENE_TABLE(warnings_about_unknown_storage_suggest_the_class_test, BASE, add_warnings),
-        SCENE_TABLE(leftovers_of_a_killed_class_test_are_reported, BASE, add_leftovers),
-        SCENE_TABLE(views_of_earlier_versions_are_reported,
-                    BASE " pv.status.phase=Bound pv@" DC_ANNOTATION_POPULATED "=yes "
-                         "pv.spec={'storageClassName':'class','accessModes':['ReadOnlyMany']} "
-                         "pv.spec.claimRef={'namespace':'n','name':'data','uid':'u'} "
-                         "data={'kind':'Population','status':{'strategy':'csi'}} "
-                         "data.metadata.ownerReferences=[{'uid':'u'}]",
-                    add_leftovers),
-    };
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(exactness_needs_an_exact_copy),
-        cmocka_unit_test(direct_mode_is_safe_only_if_both_volume_modes_pass),
-        cmocka_unit_test(a_passed_test_overrides_nothing),
-        cmocka_unit_test(only_a_measurement_replaces_a_trait_of_the_driver),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables)) | cmocka_run_group_tests(tests, NULL, NULL);
 }

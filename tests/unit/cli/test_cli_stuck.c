@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/cli/test_cli_stuck.c - the state of each kind, and the outages that fail decant doctor. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "cli/doctor/check.h"
+#include "lib/test.h"
 
 #define NOW_MS      3600000
 #define LONG_AGO    "1970-01-01T00:10:00Z"
@@ -29,7 +25,7 @@ static size_t count_wrong(struct cli_observation *s)
     return n;
 }
 
-static void an_object_is_stuck_only_after_a_long_failure(void **state)
+TEST(an_object_is_stuck_only_after_a_long_failure)
 {
     static const struct {
         const char *phase, *type, *reason, *since, *state;
@@ -55,7 +51,6 @@ static void an_object_is_stuck_only_after_a_long_failure(void **state)
         {"Filling", "Populated", "WaitingForUpload", LONG_AGO, "waiting"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *list = json_pack(
             "[{s{ss s[{ss ss ss}]}}]", "status", "phase", rows[i].phase, "conditions", "type",
@@ -81,9 +76,8 @@ static size_t count_notes(const char *type, const char *reason)
     return n;
 }
 
-static void notes_errors_that_users_fix(void **state)
+TEST(notes_errors_that_users_fix)
 {
-    (void)state;
     assert_int_equal(count_notes("Stalled", "CopyFailed"), 1);
     assert_int_equal(count_notes("Reconciling", "SecretNotFound"), 1);
     assert_int_equal(count_notes("Reconciling", "SourceInUse"), 0);
@@ -109,31 +103,18 @@ static size_t count_unreachable(const char *failed, const char *recovered, const
                                                  .object[CLI_LEASE].body = lease});
 }
 
-static void reports_unreachable_agents(void **state)
+TEST(reports_unreachable_agents)
 {
-    (void)state;
     assert_int_equal(count_unreachable(RECENTLY, LONG_AGO, LONG_AGO), 1);
     assert_int_equal(count_unreachable(RECENTLY, JUST_NOW, LONG_AGO), 0);
     assert_int_equal(count_unreachable(RECENTLY, LONG_AGO, JUST_NOW), 0);
     assert_int_equal(count_unreachable(A_WHILE_AGO, LONG_AGO, LONG_AGO), 0);
 }
 
-static void reports_failing_gateways(void **state)
+TEST(reports_failing_gateways)
 {
     dc_autojson json_t *pages = json_pack("{s{si si} s{si si} sn}", "a", "api", 90, "agents", 5,
                                           "b", "api", 0, "agents", 90, "c");
 
-    (void)state;
     assert_int_equal(count_wrong(&(struct cli_observation){.gateway_failures = pages}), 2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_object_is_stuck_only_after_a_long_failure),
-        cmocka_unit_test(notes_errors_that_users_fix),
-        cmocka_unit_test(reports_unreachable_agents),
-        cmocka_unit_test(reports_failing_gateways)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

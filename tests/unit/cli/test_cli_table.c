@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_table.c - how tables are fitted to the width of the terminal. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "cli/common/text_output.h"
 
@@ -17,37 +18,34 @@ static void assert_table(struct cli_text how, const char *expected)
     assert_string_equal(out.data, expected);
 }
 
-static void a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete(void **state)
+TEST(a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete)
 {
     static const char expected[] =
         "NAME                                              STATE   BASE\n"
         "db                                                Ready   -\n" LONG_NAME
         "  Failed  db\n";
 
-    (void)state;
     assert_table((struct cli_text){.optional_columns = 1}, expected);
     assert_table((struct cli_text){.optional_columns = 1, .columns = 62}, expected);
 }
 
-static void optional_columns_are_hidden_first(void **state)
+TEST(optional_columns_are_hidden_first)
 {
-    (void)state;
     assert_table((struct cli_text){.optional_columns = 1, .columns = 61},
                  "NAME                                              STATE\n"
                  "db                                                Ready\n" LONG_NAME
                  "  Failed\n");
 }
 
-static void a_long_name_gets_its_own_line_and_is_not_cut(void **state)
+TEST(a_long_name_gets_its_own_line_and_is_not_cut)
 {
-    (void)state;
     assert_table((struct cli_text){.columns = 50},
                  "NAME                                  STATE   BASE\n"
                  "db                                    Ready   -\n" LONG_NAME "\n"
                  "                                      Failed  db\n");
 }
 
-static void several_long_columns_are_narrowed(void **state)
+TEST(several_long_columns_are_narrowed)
 {
     static const char *const head[] = {"NAMESPACE", "SNAPSHOT", "SOURCE", "STATE"};
     dc_autojson json_t *rows =
@@ -55,20 +53,7 @@ static void several_long_columns_are_narrowed(void **state)
                   "Ready,Held,Undo");
     dc_autobuf struct dc_buf out = DC_BUF(1000);
 
-    (void)state;
     cli_format_table(&(struct cli_text){.namespaces = true, .columns = 80}, head, DC_LEN(head),
                      rows, &out);
     assert_int_equal(cli_count_rows(out.data, 80), cli_count_rows(out.data, 0));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_table_that_fits_exactly_or_goes_to_a_pipe_is_complete),
-        cmocka_unit_test(optional_columns_are_hidden_first),
-        cmocka_unit_test(a_long_name_gets_its_own_line_and_is_not_cut),
-        cmocka_unit_test(several_long_columns_are_narrowed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_upload.c - the file, objects, gateway and port-forward of decant upload. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "cli/common/find_installation.h"
 #include "cli/transfer/upload.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 
 #define BODY(text)  .body = (text), .len = sizeof(text) - 1
 #define HELLO       "hello, volume"
@@ -32,7 +27,7 @@ static void write_file(const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void the_port_is_parsed_from_kubectl_output(void **state)
+TEST(the_port_is_parsed_from_kubectl_output)
 {
     static const struct {
         const char *line;
@@ -46,12 +41,11 @@ static void the_port_is_parsed_from_kubectl_output(void **state)
                  {"error: services \"decant-gateway\" not found", 0},
                  {"", 0}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
         assert_int_equal(cli_forward_parse_port(cases[i].line), cases[i].port);
 }
 
-static void gateway_responses_are_parsed_even_if_not_json(void **state)
+TEST(gateway_responses_are_parsed_even_if_not_json)
 {
     static const char good[] = "{\"offset\":5,\"length\":9,\"ready\":true,\"filled\":false}";
     static const char bad[] =
@@ -59,7 +53,6 @@ static void gateway_responses_are_parsed_even_if_not_json(void **state)
     static const char page[] = "<html>a proxy</html>";
     struct cli_gateway_reply s = {0};
 
-    (void)state;
     cli_gateway_reply_parse(good, sizeof good - 1, &s);
     assert_true(s.ready && !s.filled && !s.busy);
     assert_int_equal(s.offset, 5);
@@ -86,14 +79,13 @@ static bool cancel_checksum(void *arg, uint64_t done)
     return false;
 }
 
-static void a_file_has_a_checksum_and_a_fingerprint(void **state)
+TEST(a_file_has_a_checksum_and_a_fingerprint)
 {
     struct cli_upload_file a, b;
     struct dc_err err = {0};
     char digest[DC_DIGEST_TEXT], part[64], mark[CLI_UPLOAD_FINGERPRINT_SIZE];
     uint64_t done = 0;
 
-    (void)state;
     write_file(HELLO);
     assert_int_equal(cli_upload_file_open(path, &a, &err), 0);
     assert_int_equal(a.size, strlen(HELLO));
@@ -134,12 +126,11 @@ static void a_file_has_a_checksum_and_a_fingerprint(void **state)
     cli_upload_file_close(&b);
 }
 
-static void missing_empty_and_special_files_are_rejected(void **state)
+TEST(missing_empty_and_special_files_are_rejected)
 {
     struct cli_upload_file i = {.fd = -1};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(cli_upload_file_open("/nowhere/at/all", &i, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
     dc_err_clear(&err);
@@ -155,7 +146,7 @@ static void missing_empty_and_special_files_are_rejected(void **state)
     cli_upload_file_close(&i);
 }
 
-static void the_pvc_and_the_upload_follow_the_options(void **state)
+TEST(the_pvc_and_the_upload_follow_the_options)
 {
     struct cli_settings s = {.claim = "disk"};
     char claim_name[] = "disk", uid[] = "u-1";
@@ -167,7 +158,6 @@ static void the_pvc_and_the_upload_follow_the_options(void **state)
                                  .content = CLI_CONTENT_IMAGE,
                                  .pvc = {DC_KUBE_UPLOAD, "fast", true, 1 << 20, false}};
 
-    (void)state;
     dc_autojson json_t *claim = cli_make_pvc(&s, a.ns, &a.pvc);
     assert_string_equal(dc_json_str(claim, "spec.dataSourceRef.kind"), "Upload");
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
@@ -209,7 +199,7 @@ static void on_sent(void *arg, uint64_t upto)
     *(uint64_t *)arg = upto;
 }
 
-static void requests_to_the_gateway_resume_and_report_its_status(void **state)
+TEST(requests_to_the_gateway_resume_and_report_its_status)
 {
     static const struct t_reply script[] = {
         {.headers = JSON_HEADER, BODY("{\"offset\":4,\"length\":13,\"ready\":true}")},
@@ -221,7 +211,6 @@ static void requests_to_the_gateway_resume_and_report_its_status(void **state)
     struct dc_err err = {0};
     uint64_t upto = 0;
 
-    (void)state;
     write_file(HELLO);
     assert_int_equal(cli_upload_file_open(path, &image, &err), 0);
     struct t_server *server = t_server_start(script, DC_LEN(script));
@@ -275,7 +264,7 @@ static void requests_to_the_gateway_resume_and_report_its_status(void **state)
 
 /* --- kubectl port-forward --- */
 
-static void kubectl_port_forward_is_started_and_its_errors_reported(void **state)
+TEST(kubectl_port_forward_is_started_and_its_errors_reported)
 {
     static const struct {
         const char *script;
@@ -292,7 +281,6 @@ static void kubectl_port_forward_is_started_and_its_errors_reported(void **state
     dc_autofree char *before = strdup(had ? had : "/usr/bin:/bin");
     char dir[] = "/tmp/dc-kubectl-XXXXXX", program[64], search[64];
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     (void)snprintf(program, sizeof program, "%s/kubectl", dir);
     (void)snprintf(search, sizeof search, "%s:/usr/bin:/bin", dir);
@@ -337,15 +325,5 @@ static int drop_path(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_port_is_parsed_from_kubectl_output),
-        cmocka_unit_test(gateway_responses_are_parsed_even_if_not_json),
-        cmocka_unit_test(a_file_has_a_checksum_and_a_fingerprint),
-        cmocka_unit_test(missing_empty_and_special_files_are_rejected),
-        cmocka_unit_test(the_pvc_and_the_upload_follow_the_options),
-        cmocka_unit_test(requests_to_the_gateway_resume_and_report_its_status),
-        cmocka_unit_test(kubectl_port_forward_is_started_and_its_errors_reported),
-    };
-
-    return cmocka_run_group_tests(tests, make_path, drop_path);
+    return t_run_tests(make_path, drop_path);
 }

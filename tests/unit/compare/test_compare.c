@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_compare.c - comparing restored files and an archive's data with a backup's table. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <archive_entry.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include <cmocka.h>
 
 #include "chain/table_writer.h"
 #include "compare/archive_check.h"
 #include "compare/tree_check.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 static char data[3 * DC_RECORD_BLOCK + 100], directory[FIXTURE_DIR];
 static struct dc_table_copy table;
@@ -126,9 +121,8 @@ static void expect_tree(const char *differences, const char *loss)
         fail_msg("%s", err.msg);
 }
 
-static void other_metadata_and_extra_files_are_listed(void **state)
+TEST_WITH(other_metadata_and_extra_files_are_listed, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(mkdir("lost+found", 0700), 0);
     expect_tree("", NULL);
     assert_true(mkdir("dir/lost+found", 0700) == 0 && chmod("dir.txt", 0400) == 0 &&
@@ -139,9 +133,8 @@ static void other_metadata_and_extra_files_are_listed(void **state)
                 NULL);
 }
 
-static void lost_data_fails_the_check(void **state)
+TEST_WITH(lost_data_fails_the_check, set_up, tear_down)
 {
-    (void)state;
     write_file("dir.txt", "test", 4);
     assert_true(unlink("soft") == 0 && symlink("other", "soft") == 0);
     expect_tree("", ": dir.txt (contents), soft (link target);");
@@ -150,20 +143,18 @@ static void lost_data_fails_the_check(void **state)
     expect_tree("hard (hard link)", ": dir (type), dir/data (missing), dir.txt (size), soft");
 }
 
-static void merged_names_are_no_loss_by_the_storage(void **state)
+TEST_WITH(merged_names_are_no_loss_by_the_storage, set_up, tear_down)
 {
-    (void)state;
     write_file("dir.txt", "of DIR.TXT", 10);
     unlisted_name = "dir.txt";
     expect_tree("dir.txt (name), . (name)", NULL);
 }
 
-static void a_long_list_ends_with_a_count(void **state)
+TEST(a_long_list_ends_with_a_count)
 {
     struct dc_differences d = {0};
     char path[300] = "", text[DC_DIFFERENCES_TEXT];
 
-    (void)state;
     memset(path, 'x', sizeof path - 1);
     for (int i = 0; i < 5; i++)
         dc_differences_add(&d, path, DC_ASPECT_MODE);
@@ -194,30 +185,14 @@ static uint64_t compare_in_pieces(size_t piece)
     return c.differences.files;
 }
 
-static void contents_may_arrive_in_any_pieces(void **state)
+TEST_WITH(contents_may_arrive_in_any_pieces, set_up, tear_down)
 {
     static const size_t pieces[] = {1, 7, 4096, 100000};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(pieces); i++) {
         assert_int_equal(compare_in_pieces(pieces[i]), 0);
         data[sizeof data - 1] ^= 1;
         assert_int_equal(compare_in_pieces(pieces[i]), 1);
         data[sizeof data - 1] ^= 1;
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(other_metadata_and_extra_files_are_listed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(lost_data_fails_the_check, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(merged_names_are_no_loss_by_the_storage, set_up,
-                                        tear_down),
-        cmocka_unit_test(a_long_list_ends_with_a_count),
-        cmocka_unit_test_setup_teardown(contents_may_arrive_in_any_pieces, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,34 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /* decant copy: exit codes, results, help, manual, completion and option rules. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "copy/arguments.h"
 #include "copy/exit_codes.h"
 #include "copy/options.h"
 #include "copy/report.h"
+#include "lib/test.h"
 
-static void byte_counts_of_a_file_exclude_padding(void **state)
+TEST(byte_counts_of_a_file_exclude_padding)
 {
     struct dc_fill_progress p = {.image = 5000, .written = 8192, .durable = 8192, .zero = 1000};
     struct copy_bytes b = copy_count_bytes(&p, DC_TARGET_FILE);
 
-    (void)state;
     assert_int_equal(b.durable, 5000);
     assert_int_equal(b.data, 4000);
     assert_int_equal(copy_count_bytes(&p, DC_TARGET_DEVICE).durable, 8192);
 }
 
-static void output_lines_have_no_control_characters(void **state)
+TEST(output_lines_have_no_control_characters)
 {
     static const struct {
         const char *name, *shown;
@@ -45,7 +39,6 @@ static void output_lines_have_no_control_characters(void **state)
         {"zero\xe2\x80\x8bwidth", "<zero\\u200bwidth>\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *text = NULL;
         size_t len = 0;
@@ -58,7 +51,7 @@ static void output_lines_have_no_control_characters(void **state)
     }
 }
 
-static void full_output_device_is_reported(void **state)
+TEST(full_output_device_is_reported)
 {
     const struct dc_source_info info = {.format = "raw"};
     const struct dc_err none = {0};
@@ -66,7 +59,6 @@ static void full_output_device_is_reported(void **state)
     FILE *full = fopen("/dev/full", "w"), *said = tmpfile();
     char text[256] = "";
 
-    (void)state;
     assert_true(full && said && fflush(stdout) == 0);
     dup2(fileno(full), STDOUT_FILENO);
     dup2(fileno(said), STDERR_FILENO);
@@ -84,7 +76,7 @@ static void full_output_device_is_reported(void **state)
     close(err);
 }
 
-static void each_failure_has_its_code(void **state)
+TEST(each_failure_has_its_code)
 {
     static const struct {
         enum dc_err_kind kind;
@@ -110,7 +102,6 @@ static void each_failure_has_its_code(void **state)
         {DC_NO_MEMORY, "raw", COPY_EXIT_INTERNAL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {.kind = cases[i].kind};
 
@@ -144,12 +135,11 @@ static void complete_options(const struct dc_tool *t, FILE *out)
     assert_null(dc_tool_complete(t, 2, (char *[]){"decant", "copy"}, "--progress=", out));
 }
 
-static void help_and_manual_come_from_the_option_table(void **state)
+TEST(help_and_manual_come_from_the_option_table)
 {
     struct copy_settings s;
     struct copy_tables t;
 
-    (void)state;
     copy_tables_init(&t, &s);
     char *manual = text_of(dc_tool_manual, &t.tool, NULL);
     char *completion = text_of(complete_options, &t.tool, NULL);
@@ -199,11 +189,10 @@ static void line_parse(struct line *l, const char *words)
                      strncmp(words, "copy", 4) == 0 ? COPY_COMMAND_COPY : COPY_COMMAND_INSPECT);
 }
 
-static void arguments_and_options_are_parsed(void **state)
+TEST(arguments_and_options_are_parsed)
 {
     struct line l;
 
-    (void)state;
     line_parse(&l, "copy a --progress json --tail=keep --connections 3 --insecure -- --b");
     assert_string_equal(l.s.source, "a");
     assert_string_equal(l.s.target, "--b");
@@ -218,7 +207,7 @@ static void arguments_and_options_are_parsed(void **state)
     assert_false(copy_option_was_given(&l.s, "journal")); /* not of this command */
 }
 
-static void source_kind_follows_from_the_argument(void **state)
+TEST(source_kind_follows_from_the_argument)
 {
     static const struct {
         const char *word;
@@ -243,7 +232,6 @@ static void source_kind_follows_from_the_argument(void **state)
         {"http://", DC_SOURCE_FILE, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct copy_settings s = {.source = cases[i].word};
         struct copy_source source;
@@ -261,13 +249,12 @@ static void source_kind_follows_from_the_argument(void **state)
     }
 }
 
-static void request_options_reach_the_spec(void **state)
+TEST(request_options_reach_the_spec)
 {
     struct copy_source source;
     struct dc_err err;
     struct line l;
 
-    (void)state;
     line_parse(&l, "copy --single-request --stall-timeout 90 http://example.org/a t");
     assert_int_equal(copy_source_parse(&l.s, &source, &err), 0);
     assert_true(source.spec.single_request);
@@ -275,7 +262,7 @@ static void request_options_reach_the_spec(void **state)
     copy_source_done(&source);
 }
 
-static void conflicting_options_are_refused_by_name(void **state)
+TEST(conflicting_options_are_refused_by_name)
 {
     static const struct {
         const char *words;
@@ -322,7 +309,6 @@ static void conflicting_options_are_refused_by_name(void **state)
          NULL, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct copy_source source = {.spec.kind = cases[i].source, .name = "name"};
         struct copy_target target = {.kind = cases[i].target};
@@ -341,13 +327,12 @@ static void conflicting_options_are_refused_by_name(void **state)
 }
 
 /* A rule with a misspelt option would never apply. */
-static void rules_are_about_options(void **state)
+TEST(rules_are_about_options)
 {
     struct copy_settings s;
     struct copy_tables t;
     const char *name;
 
-    (void)state;
     copy_tables_init(&t, &s);
     s.opts = t.opts[COPY_COMMAND_COPY];
     s.seen = UINT64_MAX;
@@ -355,11 +340,10 @@ static void rules_are_about_options(void **state)
         assert_true(copy_option_was_given(&s, name));
 }
 
-static void interruptions_say_how_to_resume(void **state)
+TEST(interruptions_say_how_to_resume)
 {
     char text[512];
 
-    (void)state;
     copy_format_interrupt_message("/dev/vdb", DC_TARGET_DEVICE, true, text, sizeof text);
     assert_non_null(strstr(text, "/dev/vdb"));
     assert_non_null(strstr(text, "same command"));
@@ -370,7 +354,7 @@ static void interruptions_say_how_to_resume(void **state)
     assert_non_null(strstr(text, "vm.img was not changed"));
 }
 
-static void result_is_reported_as_json(void **state)
+TEST(result_is_reported_as_json)
 {
     struct line l;
     struct copy_result r = {.s = &l.s,
@@ -380,7 +364,6 @@ static void result_is_reported_as_json(void **state)
                             .connections = 3,
                             .code = COPY_EXIT_OK};
 
-    (void)state;
     line_parse(&l, "copy --verify --engine threads s t");
     dc_autojson json_t *ok = copy_result_json(&r);
     assert_string_equal(dc_json_str(ok, "result"), "ok");
@@ -402,7 +385,7 @@ static void result_is_reported_as_json(void **state)
     assert_int_equal(dc_json_int(cut, "error.exit"), 6);
 }
 
-static void inspect_reports_the_image_header(void **state)
+TEST(inspect_reports_the_image_header)
 {
     struct dc_source_info info = {.format = "qcow2",
                                   .virtual_bytes = 1 << 30,
@@ -412,7 +395,6 @@ static void inspect_reports_the_image_header(void **state)
                                             .backing_file = "base.img"}};
     struct dc_err err = {0};
 
-    (void)state;
     (void)dc_fail(&err, DC_UNSUPPORTED, 0, "it has a backing file");
     dc_autojson json_t *j = copy_inspect_json("name", &info, &err, COPY_EXIT_IMAGE);
     assert_string_equal(dc_json_str(j, "image.backing_file"), "base.img");
@@ -426,24 +408,4 @@ static void inspect_reports_the_image_header(void **state)
         copy_inspect_json("name", &info, &(struct dc_err){0}, COPY_EXIT_OK);
     assert_string_equal(dc_json_str(packed, "inner"), "raw");
     assert_true(json_is_null(json_object_get(packed, "image")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(byte_counts_of_a_file_exclude_padding),
-        cmocka_unit_test(output_lines_have_no_control_characters),
-        cmocka_unit_test(full_output_device_is_reported),
-        cmocka_unit_test(each_failure_has_its_code),
-        cmocka_unit_test(help_and_manual_come_from_the_option_table),
-        cmocka_unit_test(arguments_and_options_are_parsed),
-        cmocka_unit_test(source_kind_follows_from_the_argument),
-        cmocka_unit_test(conflicting_options_are_refused_by_name),
-        cmocka_unit_test(request_options_reach_the_spec),
-        cmocka_unit_test(rules_are_about_options),
-        cmocka_unit_test(interruptions_say_how_to_resume),
-        cmocka_unit_test(result_is_reported_as_json),
-        cmocka_unit_test(inspect_reports_the_image_header),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy: percent, rate and time left, as a bar and as JSON. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "copy/progress.h"
+#include "lib/test.h"
 
 /* Returns the rate of a steady copy whose source has half the size of the image. */
 static struct copy_rate steady(uint64_t bytes_per_s)
@@ -26,11 +21,10 @@ static struct copy_rate steady(uint64_t bytes_per_s)
     return r;
 }
 
-static void percentage_uses_the_known_size(void **state)
+TEST(percentage_uses_the_known_size)
 {
     struct dc_fill_progress p = {.image = 1000};
 
-    (void)state;
     assert_int_equal(copy_percent(&p, false), 0);
     p.written = 555;
     assert_int_equal(copy_percent(&p, false), 55);
@@ -50,13 +44,12 @@ static void percentage_uses_the_known_size(void **state)
 }
 
 /* Neither resumed bytes nor the read-back count towards the write rate. */
-static void rate_counts_only_this_runs_writes(void **state)
+TEST(rate_counts_only_this_runs_writes)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING};
     struct copy_rate r = {0};
     double rate = 0;
 
-    (void)state;
     copy_rate_add(&r, 0, &p);
     p.resumed = 900 * DC_MIB;
     p.written = p.resumed + DC_MIB;
@@ -72,13 +65,12 @@ static void rate_counts_only_this_runs_writes(void **state)
     assert_true(rate == 7.0 * DC_MIB);
 }
 
-static void rate_covers_only_the_last_seconds(void **state)
+TEST(rate_covers_only_the_last_seconds)
 {
     const struct dc_fill_progress none = {0}, still = {.written = 2000 * DC_MIB};
     struct copy_rate r = {0}, fast = steady(100 * DC_MIB);
     double rate = 0;
 
-    (void)state;
     assert_false(copy_rate_get(&r, &rate));
     copy_rate_add(&r, 1, &none);
     assert_false(copy_rate_get(&r, &rate));
@@ -90,14 +82,13 @@ static void rate_covers_only_the_last_seconds(void **state)
     assert_true(rate == 0);
 }
 
-static void remaining_time_is_estimated_and_formatted(void **state)
+TEST(remaining_time_is_estimated_and_formatted)
 {
     struct dc_fill_progress p = {.image = 1000 * DC_MIB, .written = 400 * DC_MIB};
     struct copy_rate r = steady(100 * DC_MIB), none = {0}, slow = steady(2);
     char text[COPY_TIME_TEXT];
     uint64_t s = 0;
 
-    (void)state;
     assert_true(copy_eta(&p, &r, &s));
     assert_int_equal(s, 6);
     assert_false(copy_eta(&p, &none, &s));
@@ -111,7 +102,7 @@ static void remaining_time_is_estimated_and_formatted(void **state)
     assert_string_equal(copy_time_text(3723, text), "1:02:03");
 }
 
-static void progress_bar_fits_the_terminal(void **state)
+TEST(progress_bar_fits_the_terminal)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING,
                                  .image = 1000 * DC_MIB,
@@ -120,7 +111,6 @@ static void progress_bar_fits_the_terminal(void **state)
     struct copy_rate r = steady(100 * DC_MIB);
     char line[COPY_LINE];
 
-    (void)state;
     copy_bar_text(&p, &r, false, 120, line);
     assert_non_null(strstr(line, " 40% ["));
     assert_non_null(strstr(line, "100.0 MiB/s"));
@@ -158,14 +148,13 @@ static void progress_bar_fits_the_terminal(void **state)
 }
 
 /* The source delivers data although nothing has been written yet. */
-static void a_slow_source_is_seen(void **state)
+TEST(a_slow_source_is_seen)
 {
     struct dc_fill_progress p = {
         .state = DC_FILL_WRITING, .image = 1000 * DC_MIB, .pulled = 10 * DC_KIB};
     struct copy_rate r = {0};
     char line[COPY_LINE];
 
-    (void)state;
     for (uint64_t s = 1; s <= 3; s++) {
         p.pulled += DC_KIB;
         copy_rate_add(&r, s * DC_NS_PER_S, &p);
@@ -174,7 +163,7 @@ static void a_slow_source_is_seen(void **state)
     assert_non_null(strstr(line, "of 1000.0 MiB, 13.0 KiB read  1.00 KiB/s"));
 }
 
-static void progress_is_reported_as_json(void **state)
+TEST(progress_is_reported_as_json)
 {
     struct dc_fill_progress p = {.state = DC_FILL_VERIFYING,
                                  .image = 1000,
@@ -186,7 +175,6 @@ static void progress_is_reported_as_json(void **state)
     struct copy_rate none = {0};
     dc_autojson json_t *j = copy_progress_json(&p, &none, false);
 
-    (void)state;
     assert_non_null(j);
     assert_string_equal(dc_json_str(j, "state"), "verifying");
     assert_string_equal(dc_json_str(j, "format"), "qcow2");
@@ -197,18 +185,4 @@ static void progress_is_reported_as_json(void **state)
     assert_true(dc_json_bool(j, "restarted"));
     assert_true(json_is_null(json_object_get(j, "rate")));
     assert_true(json_is_null(json_object_get(j, "total")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(percentage_uses_the_known_size),
-        cmocka_unit_test(rate_counts_only_this_runs_writes),
-        cmocka_unit_test(rate_covers_only_the_last_seconds),
-        cmocka_unit_test(remaining_time_is_estimated_and_formatted),
-        cmocka_unit_test(progress_bar_fits_the_terminal),
-        cmocka_unit_test(a_slow_source_is_seen),
-        cmocka_unit_test(progress_is_reported_as_json),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

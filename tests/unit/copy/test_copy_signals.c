@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/copy/test_copy_signals.c - a hung process exits after Ctrl-C. */
 #include <poll.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/time/clock.h"
 #include "copy/exit_codes.h"
 #include "copy/signals.h"
+#include "lib/test.h"
 
 static void hang_until_stopped(void)
 {
@@ -29,12 +24,11 @@ static void hang_until_stopped(void)
         (void)pause();
 }
 
-static void more_signals_do_not_delay_exit(void **state)
+TEST(more_signals_do_not_delay_exit)
 {
     const uint64_t until_ns = dc_clock_ns() + 20 * DC_NS_PER_S;
     int status = 0;
 
-    (void)state;
     copy_block_signals();
     const pid_t child = fork();
     assert_true(child >= 0);
@@ -47,13 +41,4 @@ static void more_signals_do_not_delay_exit(void **state)
     }
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), COPY_EXIT_INTERRUPTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(more_signals_do_not_delay_exit),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

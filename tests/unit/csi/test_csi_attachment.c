@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_attachment.c - encoding and decoding of attachment records. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/store/store.h"
+#include "lib/test.h"
 
 static void add(struct dc_attachments *a, const char *node, bool readonly)
 {
@@ -22,12 +17,11 @@ static void add(struct dc_attachments *a, const char *node, bool readonly)
     assert_int_equal(dc_attachments_add(a, &at, &err), 0);
 }
 
-static void attachments_survive_encoding(void **state)
+TEST(attachments_survive_encoding)
 {
     struct dc_attachments a = {0}, got;
     struct dc_err err = {0};
 
-    (void)state;
     add(&a, "node-a", true);
     add(&a, "node \"b\"/\n", false);
     dc_autofree char *text = dc_attachments_encode(&a);
@@ -44,11 +38,10 @@ static void attachments_survive_encoding(void **state)
     assert_string_not_equal(got.at[0].token, got.at[1].token);
 }
 
-static void attachments_are_found_and_dropped_by_node(void **state)
+TEST(attachments_are_found_and_dropped_by_node)
 {
     struct dc_attachments a = {0};
 
-    (void)state;
     add(&a, "a", false);
     add(&a, "b", false);
     add(&a, "c", false);
@@ -64,14 +57,13 @@ static void attachments_are_found_and_dropped_by_node(void **state)
     assert_int_equal(a.n, 0);
 }
 
-static void number_of_attachments_is_limited(void **state)
+TEST(number_of_attachments_is_limited)
 {
     struct dc_attachments a = {0}, got;
     struct dc_attachment more = {.node = "more"};
     struct dc_err err = {0};
     char node[16];
 
-    (void)state;
     for (int i = 0; i < DC_ATTACHED_MAX; i++) {
         (void)snprintf(node, sizeof node, "n%d", i);
         add(&a, node, false);
@@ -84,7 +76,7 @@ static void number_of_attachments_is_limited(void **state)
     assert_int_equal(got.n, DC_ATTACHED_MAX);
 }
 
-static void damaged_record_is_refused(void **state)
+TEST(damaged_record_is_refused)
 {
 #define LONG       "\"0123456789012345678901234567890123456789\""
 #define NODE(name) "{\"node\":\"" name "\",\"capability\":\"c\",\"token\":\"t\"}"
@@ -103,7 +95,6 @@ static void damaged_record_is_refused(void **state)
     char many[8192];
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(bad); i++) {
         assert_int_equal(dc_attachments_decode(bad[i], &got, &err), -1);
         assert_int_equal(err.kind, DC_CORRUPT);
@@ -116,15 +107,4 @@ static void damaged_record_is_refused(void **state)
     (void)snprintf(many + len, sizeof many - len, "]}");
     assert_int_equal(dc_attachments_decode(many, &got, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(attachments_survive_encoding),
-        cmocka_unit_test(attachments_are_found_and_dropped_by_node),
-        cmocka_unit_test(number_of_attachments_is_limited),
-        cmocka_unit_test(damaged_record_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

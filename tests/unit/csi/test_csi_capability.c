@@ -2,16 +2,11 @@
 /*
  * unit/csi/test_csi_capability.c - which volume capabilities are accepted, and what they mean.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "csi/request.h"
+#include "lib/test.h"
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
@@ -42,7 +37,7 @@ static Csi__V1__VolumeCapability *make(struct fixture *f, int mode, const char *
     return &f->cap;
 }
 
-static void access_modes_are_parsed(void **state)
+TEST(access_modes_are_parsed)
 {
     static const struct {
         int mode;
@@ -59,7 +54,6 @@ static void access_modes_are_parsed(void **state)
         {99, false, false, false}, /* proto3 enums are open */
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         struct dc_cap cap;
@@ -76,14 +70,13 @@ static void access_modes_are_parsed(void **state)
     }
 }
 
-static void only_ext4_and_xfs_are_accepted(void **state)
+TEST(only_ext4_and_xfs_are_accepted)
 {
     static const struct {
         const char *fs;
         bool ok;
     } cases[] = {{"", true}, {"ext4", true}, {"xfs", true}, {"btrfs", false}, {"../x", false}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         struct dc_cap cap;
@@ -97,13 +90,12 @@ static void only_ext4_and_xfs_are_accepted(void **state)
     }
 }
 
-static void incomplete_capability_is_refused(void **state)
+TEST(incomplete_capability_is_refused)
 {
     struct dc_err err = {0};
     struct dc_cap cap;
     struct fixture f;
 
-    (void)state;
     assert_int_equal(dc_cap_parse("cap", NULL, &cap, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 
@@ -123,14 +115,13 @@ static void incomplete_capability_is_refused(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void overlong_mount_flags_are_refused_without_quoting_them(void **state)
+TEST(overlong_mount_flags_are_refused_without_quoting_them)
 {
     char half[2049], *flags[] = {half, half};
     struct dc_err err = {0};
     struct dc_cap cap;
     struct fixture f;
 
-    (void)state;
     memset(half, 'f', sizeof half - 1);
     half[sizeof half - 1] = '\0';
     make(&f, MODE(SINGLE_NODE_WRITER), "ext4");
@@ -156,14 +147,13 @@ static void digest_of(Csi__V1__VolumeCapability *cap, char ret[DC_SHA256_HEX])
     memcpy(ret, c.digest, DC_SHA256_HEX);
 }
 
-static void different_capabilities_have_different_digests(void **state)
+TEST(different_capabilities_have_different_digests)
 {
     char ab[] = "ab", c[] = "c", a[] = "a", bc[] = "bc";
     char *first[] = {ab, c}, *second[] = {a, bc};
     char one[DC_SHA256_HEX], two[DC_SHA256_HEX];
     struct fixture f;
 
-    (void)state;
     digest_of(make(&f, MODE(SINGLE_NODE_WRITER), NULL), one);
     digest_of(make(&f, MODE(SINGLE_NODE_WRITER), NULL), two);
     assert_string_equal(one, two);
@@ -181,7 +171,7 @@ static void different_capabilities_have_different_digests(void **state)
     assert_string_not_equal(one, two);
 }
 
-static void capability_list_reports_whether_xfs_is_requested(void **state)
+TEST(capability_list_reports_whether_xfs_is_requested)
 {
     struct fixture f, g;
     Csi__V1__VolumeCapability *caps[] = {make(&f, MODE(SINGLE_NODE_WRITER), "ext4"),
@@ -189,24 +179,10 @@ static void capability_list_reports_whether_xfs_is_requested(void **state)
     struct dc_err err = {0};
     bool xfs;
 
-    (void)state;
     assert_int_equal(dc_caps_check(1, caps, &xfs, &err), 0);
     assert_false(xfs);
     assert_int_equal(dc_caps_check(2, caps, &xfs, &err), 0);
     assert_true(xfs);
     assert_int_equal(dc_caps_check(0, NULL, &xfs, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(access_modes_are_parsed),
-        cmocka_unit_test(only_ext4_and_xfs_are_accepted),
-        cmocka_unit_test(incomplete_capability_is_refused),
-        cmocka_unit_test(overlong_mount_flags_are_refused_without_quoting_them),
-        cmocka_unit_test(different_capabilities_have_different_digests),
-        cmocka_unit_test(capability_list_reports_whether_xfs_is_requested),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_capacity.c - sizes from capacity ranges. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/request.h"
+#include "lib/test.h"
 
 #define GI  (1LL << 30)
 #define MI  (1LL << 20)
@@ -23,7 +17,7 @@ static Csi__V1__CapacityRange range_of(int64_t required, int64_t limit)
     return r;
 }
 
-static void size_is_chosen_within_the_range(void **state)
+TEST(size_is_chosen_within_the_range)
 {
     static const struct {
         const char *name;
@@ -55,7 +49,6 @@ static void size_is_chosen_within_the_range(void **state)
         {"a negative limit", GI, -1, 0, DC_BAD_INPUT, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         Csi__V1__CapacityRange r = range_of(cases[i].required, cases[i].limit);
         struct dc_capacity got = {0};
@@ -69,18 +62,17 @@ static void size_is_chosen_within_the_range(void **state)
     }
 }
 
-static void missing_range_gives_the_default_size(void **state)
+TEST(missing_range_gives_the_default_size)
 {
     struct dc_capacity got;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_capacity_choose(NULL, 0, &got, &err), 0);
     assert_int_equal(got.size, GI);
     assert_true(dc_capacity_fits(NULL, 1));
 }
 
-static void expansion_rounds_up_and_never_shrinks(void **state)
+TEST(expansion_rounds_up_and_never_shrinks)
 {
     static const struct {
         const char *name;
@@ -108,7 +100,6 @@ static void expansion_rounds_up_and_never_shrinks(void **state)
     struct dc_capacity got;
     struct dc_err none = {0};
 
-    (void)state;
     assert_int_equal(dc_capacity_grow(NULL, have, &got, &none), -1);
     assert_int_equal(none.kind, DC_BAD_INPUT);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -126,25 +117,13 @@ static void expansion_rounds_up_and_never_shrinks(void **state)
     }
 }
 
-static void size_fits_only_within_the_range(void **state)
+TEST(size_fits_only_within_the_range)
 {
     Csi__V1__CapacityRange r = range_of(GI, 2 * GI), open = range_of(GI, 0);
 
-    (void)state;
     assert_false(dc_capacity_fits(&r, GI - 1));
     assert_true(dc_capacity_fits(&r, GI));
     assert_true(dc_capacity_fits(&r, 2 * GI));
     assert_false(dc_capacity_fits(&r, 2 * GI + 1));
     assert_true(dc_capacity_fits(&open, 9 * GI));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(size_is_chosen_within_the_range),
-        cmocka_unit_test(missing_range_gives_the_default_size),
-        cmocka_unit_test(expansion_rounds_up_and_never_shrinks),
-        cmocka_unit_test(size_fits_only_within_the_range),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,19 +4,14 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "snap_fixture.h"
 
 /* A gate at which copies wait, and the error that they get afterwards. */
@@ -180,7 +175,7 @@ static bool undone(struct bench *t, const char *id)
            !snap_there(&t->b, "snapshots", id, "");
 }
 
-static void exclusively_locked_source_is_busy(void **state)
+TEST_WITH(exclusively_locked_source_is_busy, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0}, shared = {0};
@@ -195,7 +190,7 @@ static void exclusively_locked_source_is_busy(void **state)
     dc_volume_lock_release(&shared);
 }
 
-static void missing_source_leaves_nothing_behind(void **state)
+TEST_WITH(missing_source_leaves_nothing_behind, bench_open, bench_close)
 {
     struct bench *t = *state;
     char id[DC_VOLUME_ID], snap[DC_VOLUME_ID];
@@ -211,7 +206,7 @@ static void missing_source_leaves_nothing_behind(void **state)
 }
 
 /* The source must not change during the copy, but others may copy it too. */
-static void source_is_locked_while_the_copy_runs(void **state)
+TEST_WITH(source_is_locked_while_the_copy_runs, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0};
@@ -232,7 +227,7 @@ static void source_is_locked_while_the_copy_runs(void **state)
 }
 
 /* A caller whose deadline was too short retries, and gets the copy that it started. */
-static void repeated_call_finds_the_running_copy(void **state)
+TEST_WITH(repeated_call_finds_the_running_copy, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct call first, second;
@@ -248,7 +243,7 @@ static void repeated_call_finds_the_running_copy(void **state)
     assert_true(snap_there(&t->b, "snapshots", first.id, ".new"));
 }
 
-static void same_name_with_another_source_is_refused(void **state)
+TEST_WITH(same_name_with_another_source_is_refused, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct call first;
@@ -263,7 +258,7 @@ static void same_name_with_another_source_is_refused(void **state)
     assert_int_equal(t->b.err.kind, DC_EXISTS);
 }
 
-static void abandoned_copy_is_undone(void **state)
+TEST_WITH(abandoned_copy_is_undone, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct dc_volume_lock held = {0};
@@ -284,7 +279,7 @@ static void abandoned_copy_is_undone(void **state)
     }
 }
 
-static void dropped_copy_is_undone(void **state)
+TEST_WITH(dropped_copy_is_undone, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct call c;
@@ -299,7 +294,7 @@ static void dropped_copy_is_undone(void **state)
     assert_true(undone(t, c.id));
 }
 
-static void stopping_leaves_no_partial_copy(void **state)
+TEST_WITH(stopping_leaves_no_partial_copy, bench_open, bench_close)
 {
     struct bench *t = *state;
     struct call c;
@@ -325,7 +320,7 @@ static void await_queued(struct bench *t, unsigned n)
     dc_monitor_unlock(&t->b.copies.monitor);
 }
 
-static void copies_queue_before_they_are_refused(void **state)
+TEST_WITH(copies_queue_before_they_are_refused, bench_open, bench_close)
 {
     enum { ALL = DC_COPY_JOBS_MAX + DC_COPY_JOBS_QUEUE };
     static struct call calls[ALL], more;
@@ -350,7 +345,7 @@ static void copies_queue_before_they_are_refused(void **state)
         assert_int_equal(call_end(&calls[i]), 0);
 }
 
-static void failed_copy_is_reported_and_undone(void **state)
+TEST_WITH(failed_copy_is_reported_and_undone, bench_open, bench_close)
 {
     static const struct {
         int sys;
@@ -377,7 +372,7 @@ static void failed_copy_is_reported_and_undone(void **state)
     assert_int_equal(snap_take(&t->b, "s", t->volume, snap), 0);
 }
 
-static void directory_lost_during_a_copy_is_reported(void **state)
+TEST_WITH(directory_lost_during_a_copy_is_reported, bench_open, bench_close)
 {
     struct bench *t = *state;
     char here[128], away[128];
@@ -393,24 +388,4 @@ static void directory_lost_during_a_copy_is_reported(void **state)
     assert_int_equal(call_end(&c), -1);
     assert_int_equal(c.b.err.kind, DC_UNAVAILABLE);
     assert_int_equal(rename(away, here), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(exclusively_locked_source_is_busy),
-        TEST(missing_source_leaves_nothing_behind),
-        TEST(source_is_locked_while_the_copy_runs),
-        TEST(repeated_call_finds_the_running_copy),
-        TEST(same_name_with_another_source_is_refused),
-        TEST(abandoned_copy_is_undone),
-        TEST(dropped_copy_is_undone),
-        TEST(stopping_leaves_no_partial_copy),
-        TEST(copies_queue_before_they_are_refused),
-        TEST(failed_copy_is_reported_and_undone),
-        TEST(directory_lost_during_a_copy_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

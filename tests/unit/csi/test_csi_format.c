@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_format.c - a file system is made once and never over data. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/stage/prepare_fs.h"
 #include "csi/system/filesystem.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 /* A volume whose image file replaces its device, since mkfs also works on files. */
 struct bench {
@@ -57,7 +52,7 @@ static void write_at(const struct bench *b, off_t off, const char *text)
     assert_int_equal(pwrite(b->image, text, strlen(text), off), strlen(text));
 }
 
-static void image_content_is_recognised(void **state)
+TEST_WITH(image_content_is_recognised, bench_open, bench_close)
 {
     static const struct {
         off_t off;
@@ -83,7 +78,7 @@ static void image_content_is_recognised(void **state)
     }
 }
 
-static void empty_volume_is_formatted_once(void **state)
+TEST_WITH(empty_volume_is_formatted_once, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume stored;
@@ -106,7 +101,7 @@ static void empty_volume_is_formatted_once(void **state)
     assert_string_equal(data, "user data");
 }
 
-static void other_file_system_than_requested_is_refused(void **state)
+TEST_WITH(other_file_system_than_requested_is_refused, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -116,7 +111,7 @@ static void other_file_system_than_requested_is_refused(void **state)
     assert_int_equal(b->err.kind, DC_PRECONDITION);
 }
 
-static void data_is_never_formatted_over(void **state)
+TEST_WITH(data_is_never_formatted_over, bench_open, bench_close)
 {
     struct bench *b = *state;
     char data[10] = "";
@@ -129,7 +124,7 @@ static void data_is_never_formatted_over(void **state)
     assert_string_equal(data, "user data");
 }
 
-static void foreign_file_system_is_recognised(void **state)
+TEST_WITH(foreign_file_system_is_recognised, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume stored;
@@ -142,7 +137,7 @@ static void foreign_file_system_is_recognised(void **state)
 }
 
 /* A crash in mkfs leaves half a file system, and a record of the unfinished format. */
-static void interrupted_format_is_repeated(void **state)
+TEST_WITH(interrupted_format_is_repeated, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -154,7 +149,7 @@ static void interrupted_format_is_repeated(void **state)
     assert_string_equal(b->v.formatting, "");
 }
 
-static void volume_too_small_for_xfs_is_refused(void **state)
+TEST_WITH(volume_too_small_for_xfs_is_refused, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -163,7 +158,7 @@ static void volume_too_small_for_xfs_is_refused(void **state)
     assert_int_equal(b->err.kind, DC_NO_SPACE);
 }
 
-static void xfs_has_only_features_of_linux_5_10(void **state)
+TEST_WITH(xfs_has_only_features_of_linux_5_10, bench_open, bench_close)
 {
     /* The low byte of sb_features_incompat; ftype, sparse inodes, meta UUID and bigtime. */
     enum { INCOMPATIBLE_FEATURES_AT = 219, KNOWN_FEATURES = 0x0f };
@@ -177,7 +172,7 @@ static void xfs_has_only_features_of_linux_5_10(void **state)
     assert_int_equal(superblock[INCOMPATIBLE_FEATURES_AT] & ~KNOWN_FEATURES, 0);
 }
 
-static void mkfs_failure_is_quoted(void **state)
+TEST_WITH(mkfs_failure_is_quoted, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -190,7 +185,7 @@ static void mkfs_failure_is_quoted(void **state)
 }
 
 /* The mkfs of a killed driver holds its own lock, which is not the loop device's. */
-static void mkfs_of_a_killed_driver_is_awaited(void **state)
+TEST_WITH(mkfs_of_a_killed_driver_is_awaited, bench_open, bench_close)
 {
     struct bench *b = *state;
     char path[40];
@@ -208,23 +203,4 @@ static void mkfs_of_a_killed_driver_is_awaited(void **state)
     assert_true(fd >= 0);
     assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
     assert_int_equal(close(fd), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(image_content_is_recognised),
-        TEST(empty_volume_is_formatted_once),
-        TEST(other_file_system_than_requested_is_refused),
-        TEST(data_is_never_formatted_over),
-        TEST(foreign_file_system_is_recognised),
-        TEST(interrupted_format_is_repeated),
-        TEST(volume_too_small_for_xfs_is_refused),
-        TEST(xfs_has_only_features_of_linux_5_10),
-        TEST(mkfs_failure_is_quoted),
-        TEST(mkfs_of_a_killed_driver_is_awaited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

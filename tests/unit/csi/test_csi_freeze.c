@@ -3,15 +3,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "csi/copy/snapshot_copy.h"
+#include "lib/test.h"
 #include "snap_fixture.h"
 
 static struct snap_bench bench;
@@ -55,11 +50,10 @@ static bool has_marker(void)
     return snap_there(&bench, "volumes", id, "/frozen");
 }
 
-static void marker_survives_other_copies(void **state)
+TEST(marker_survives_other_copies)
 {
     static struct dc_freeze first, second;
 
-    (void)state;
     fixture_dir(bench.dir);
     snap_open(&bench);
     snap_volume(&bench, "volume", "text", id);
@@ -93,13 +87,4 @@ static void marker_survives_other_copies(void **state)
     assert_false(has_marker());
     snap_close(&bench);
     fixture_remove(bench.dir);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(marker_survives_other_copies),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

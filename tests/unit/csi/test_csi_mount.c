@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_mount.c - mount options, and what is at a path. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/system/mount.h"
+#include "lib/test.h"
 
-static void mount_options_split_into_flags_and_data(void **state)
+TEST(mount_options_split_into_flags_and_data)
 {
     static const struct {
         const char *words[4];
@@ -31,7 +26,6 @@ static void mount_options_split_into_flags_and_data(void **state)
         {{"defaults"}, 0, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_mount_opts got;
         struct dc_err err = {0};
@@ -47,7 +41,7 @@ static void mount_options_split_into_flags_and_data(void **state)
 }
 
 /* proc_pid_mountinfo(5) */
-static void mountinfo_lines_are_parsed(void **state)
+TEST(mountinfo_lines_are_parsed)
 {
     static const char line[] = "36 35 7:5 /mnt1 /a\\040b/c rw,noatime shared:2 master:1 - ext4 "
                                "/dev/loop5 rw,emergency_ro,errors=remount-ro\n";
@@ -55,7 +49,6 @@ static void mountinfo_lines_are_parsed(void **state)
     char got[64];
     dev_t dev = 0;
 
-    (void)state;
     assert_true(dc_parse_superblock_options(line, makedev(7, 5), got, sizeof got));
     assert_string_equal(got, "rw,emergency_ro,errors=remount-ro");
     assert_false(dc_parse_superblock_options(line, makedev(7, 6), got, sizeof got));
@@ -82,13 +75,12 @@ static void mountinfo_lines_are_parsed(void **state)
     assert_false(dc_has_mount_option("", "ro"));
 }
 
-static void overlong_mount_options_are_refused(void **state)
+TEST(overlong_mount_options_are_refused)
 {
     char word[DC_MOUNT_DATA_MAX + 1], *words[] = {word};
     struct dc_mount_opts got;
     struct dc_err err = {0};
 
-    (void)state;
     memset(word, 'o', sizeof word);
     word[DC_MOUNT_DATA_MAX - 1] = '\0';
     assert_int_equal(dc_mount_opts_parse(words, 1, &got, &err), 0);
@@ -98,13 +90,12 @@ static void overlong_mount_options_are_refused(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void path_inspection_reports_type_and_mount(void **state)
+TEST(path_inspection_reports_type_and_mount)
 {
     struct dc_path_info info;
     struct dc_err err = {0};
     struct stat st;
 
-    (void)state;
     assert_int_equal(dc_path_inspect("/proc", &info, &err), 0);
     assert_true(info.exists && info.mounted && info.is_dir && !info.is_block);
     assert_int_equal(dc_path_inspect("/proc/sys", &info, &err), 0);
@@ -119,23 +110,10 @@ static void path_inspection_reports_type_and_mount(void **state)
     assert_false(info.exists);
 }
 
-static void unmounting_a_plain_path_succeeds(void **state)
+TEST(unmounting_a_plain_path_succeeds)
 {
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_unmount_path("/nowhere/at/all", &err), 0);
     assert_int_equal(dc_unmount_path("/proc/self", &err), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(mount_options_split_into_flags_and_data),
-        cmocka_unit_test(mountinfo_lines_are_parsed),
-        cmocka_unit_test(overlong_mount_options_are_refused),
-        cmocka_unit_test(path_inspection_reports_type_and_mount),
-        cmocka_unit_test(unmounting_a_plain_path_succeeds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_parameters.c - which StorageClass parameters the driver warns about. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/parameters.h"
+#include "lib/test.h"
 #include "rpc/msg.h"
 
-static void only_values_that_endanger_data_are_harmful(void **state)
+TEST(only_values_that_endanger_data_are_harmful)
 {
     static const struct {
         char *key, *value;
@@ -33,7 +27,6 @@ static void only_values_that_endanger_data_are_harmful(void **state)
         {"sizeStep", "1Gi", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_msg_entry entry = {.key = rows[i].key, .value = rows[i].value};
         const struct dc_msg_entry *entries[] = {&entry};
@@ -45,7 +38,7 @@ static void only_values_that_endanger_data_are_harmful(void **state)
     }
 }
 
-static void all_harmful_parameters_are_listed(void **state)
+TEST(all_harmful_parameters_are_listed)
 {
     const struct dc_parameters parameters = {.restores = DC_RESTORES_LOSSY,
                                              .creates_views = true,
@@ -54,18 +47,7 @@ static void all_harmful_parameters_are_listed(void **state)
                                              .owns_snapshots = true,
                                              .delay_ms[DC_DELAY_RESTORE] = 1};
 
-    (void)state;
     assert_string_equal(
         dc_parameters_list_harmful(&parameters).names,
         "restores,readOnlyRestores,oldData,directory,snapshotLifetime,restoreMs");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_values_that_endanger_data_are_harmful),
-        cmocka_unit_test(all_harmful_parameters_are_listed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

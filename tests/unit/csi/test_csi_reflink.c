@@ -2,20 +2,15 @@
 /* unit/csi/test_csi_reflink.c - copying sparse images. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/copy/snapshot_copy.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 /* If not 0, the wrapped calls fail with these errors. */
 static struct {
@@ -152,7 +147,7 @@ static void fill(const struct bench *b)
     put(b->src, "last", SIZE - 4);
 }
 
-static void copy_preserves_holes(void **state)
+TEST_WITH(copy_preserves_holes, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -162,7 +157,7 @@ static void copy_preserves_holes(void **state)
     assert_true(allocated(b, b->dst) <= 64 * DC_KIB);
 }
 
-static void empty_image_is_copied_without_allocating(void **state)
+TEST_WITH(empty_image_is_copied_without_allocating, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -171,7 +166,7 @@ static void empty_image_is_copied_without_allocating(void **state)
 }
 
 /* The data ends before, at and after the end of the copy. */
-static void copy_stops_at_the_requested_size(void **state)
+TEST_WITH(copy_stops_at_the_requested_size, bench_open, bench_close)
 {
     static const uint64_t sizes[] = {1, 3, DC_MIB, DC_MIB + 4100, SIZE - 1};
     struct bench *b = *state;
@@ -188,7 +183,7 @@ static void copy_stops_at_the_requested_size(void **state)
     }
 }
 
-static void short_copies_are_continued(void **state)
+TEST_WITH(short_copies_are_continued, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -199,7 +194,7 @@ static void short_copies_are_continued(void **state)
 }
 
 /* Without copy_file_range, the driver copies with read and write. */
-static void copy_works_without_copy_file_range(void **state)
+TEST_WITH(copy_works_without_copy_file_range, bench_open, bench_close)
 {
     static const int answers[] = {EOPNOTSUPP, ENOSYS, EXDEV, EINVAL, EPERM};
     struct bench *b = *state;
@@ -213,7 +208,7 @@ static void copy_works_without_copy_file_range(void **state)
     }
 }
 
-static void errno_maps_to_an_error_kind(void **state)
+TEST_WITH(errno_maps_to_an_error_kind, bench_open, bench_close)
 {
     static const struct {
         int range_errno, write_errno;
@@ -235,7 +230,7 @@ static void errno_maps_to_an_error_kind(void **state)
 }
 
 /* Otherwise the copy would loop forever. */
-static void shrinking_source_ends_the_copy(void **state)
+TEST_WITH(shrinking_source_ends_the_copy, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -245,7 +240,7 @@ static void shrinking_source_ends_the_copy(void **state)
     assert_int_equal(b->err.kind, DC_CORRUPT);
 }
 
-static void copy_can_be_cancelled(void **state)
+TEST_WITH(copy_can_be_cancelled, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -255,7 +250,7 @@ static void copy_can_be_cancelled(void **state)
     assert_int_equal(b->err.kind, DC_CANCELLED);
 }
 
-static void unsupported_reflink_is_no_error(void **state)
+TEST_WITH(unsupported_reflink_is_no_error, bench_open, bench_close)
 {
     static const struct {
         int sys;
@@ -276,22 +271,4 @@ static void unsupported_reflink_is_no_error(void **state)
         assert_int_equal(b->err.kind, cases[i].kind);
         assert_int_equal(done, cases[i].rc != 0); /* untouched on failure */
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(copy_preserves_holes),
-        TEST(empty_image_is_copied_without_allocating),
-        TEST(copy_stops_at_the_requested_size),
-        TEST(short_copies_are_continued),
-        TEST(copy_works_without_copy_file_range),
-        TEST(errno_maps_to_an_error_kind),
-        TEST(shrinking_source_ends_the_copy),
-        TEST(copy_can_be_cancelled),
-        TEST(unsupported_reflink_is_no_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

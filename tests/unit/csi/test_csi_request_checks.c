@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_request_checks.c - required fields, sizes and characters. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/request.h"
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 
 static void text_of(size_t len, char *ret)
@@ -19,12 +14,11 @@ static void text_of(size_t len, char *ret)
     ret[len] = '\0';
 }
 
-static void text_fields_are_limited_in_length(void **state)
+TEST(text_fields_are_limited_in_length)
 {
     struct dc_err err = {0};
     char text[256];
 
-    (void)state;
     assert_int_equal(dc_check_text_field("volume_id", "a", &err), 0);
     text_of(DC_CSI_TEXT_MAX, text);
     assert_int_equal(dc_check_text_field("volume_id", text, &err), 0);
@@ -39,7 +33,7 @@ static void text_fields_are_limited_in_length(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void names_with_control_characters_are_refused(void **state)
+TEST(names_with_control_characters_are_refused)
 {
     static const struct {
         const char *name;
@@ -59,14 +53,13 @@ static void names_with_control_characters_are_refused(void **state)
         {"", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         assert_int_equal(dc_check_name_field("name", cases[i].name, &err) == 0, cases[i].ok);
     }
 }
 
-static void paths_must_be_absolute_without_parent_references(void **state)
+TEST(paths_must_be_absolute_without_parent_references)
 {
     static const struct {
         const char *path;
@@ -77,7 +70,6 @@ static void paths_must_be_absolute_without_parent_references(void **state)
     };
     char path[5000];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         assert_int_equal(dc_check_path_field("target_path", cases[i].path, &err) == 0,
@@ -94,7 +86,7 @@ static void paths_must_be_absolute_without_parent_references(void **state)
     assert_int_equal(dc_check_path_field("target_path", path, &err), -1);
 }
 
-static void oversized_map_is_refused_without_quoting_it(void **state)
+TEST(oversized_map_is_refused_without_quoting_it)
 {
     Csi__V1__CreateVolumeRequest__SecretsEntry
         one = CSI__V1__CREATE_VOLUME_REQUEST__SECRETS_ENTRY__INIT,
@@ -103,7 +95,6 @@ static void oversized_map_is_refused_without_quoting_it(void **state)
     struct dc_err err = {0};
     char big[DC_CSI_MAP_MAX + 1];
 
-    (void)state;
     one.key = two.key = (char[]){"key"};
     two.value = (char[]){"last"};
     text_of(DC_CSI_MAP_MAX - 3, big);
@@ -112,15 +103,4 @@ static void oversized_map_is_refused_without_quoting_it(void **state)
     assert_int_equal(dc_check_map_field("secrets", 2, list, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_null(strstr(err.msg, "xxx")); /* never the values */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_fields_are_limited_in_length),
-        cmocka_unit_test(names_with_control_characters_are_refused),
-        cmocka_unit_test(paths_must_be_absolute_without_parent_references),
-        cmocka_unit_test(oversized_map_is_refused_without_quoting_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,19 +2,14 @@
 /* unit/csi/test_csi_snapshot.c - snapshots and groups on disk, and a kill at each step. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snap_fixture.h"
 
 /* --- Dying at the nth change to the disk --- */
@@ -76,137 +71,6 @@ static int bench_close(void **state)
     fixture_remove(b->dir);
     return 0;
 }
-
-static void snapshot_outlives_its_volume(void **state)
-{
-    struct snap_bench *b = *state;
-    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID];
-    struct dc_snapshot s;
-
-    snap_volume(b, "v", "content", volume);
-    assert_int_equal(snap_take(b, "s", volume, snap), 0);
-    assert_int_equal(dc_store_remove(b->store, volume, &b->err), 0);
-    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), 0);
-    assert_string_equal(s.volume, volume);
-    assert_string_equal(s.fs, "xfs");
-    assert_true(s.taken_ns > 0);
-    snap_assert_image(b, dc_store_snapshots(b->store), snap, "content", SNAP_SIZE);
-
-    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
-    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
-    assert_int_equal(dc_snapshot_remove(b->store, "../volumes", &b->err), 0);
-    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), -1);
-    assert_int_equal(b->err.kind, DC_NOT_FOUND);
-    assert_int_equal(snap_entries(b, "snapshots"), 0);
-}
-
-static void volumes_and_snapshots_are_cloned(void **state)
-{
-    struct snap_bench *b = *state;
-    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], one[DC_VOLUME_ID], two[DC_VOLUME_ID];
-    struct dc_volume v;
-
-    snap_volume(b, "v", "content", volume);
-    assert_int_equal(snap_take(b, "s", volume, snap), 0);
-    assert_int_equal(snap_clone(b, "one", volume, SNAP_SIZE, one), 0);
-    assert_int_equal(snap_clone(b, "two", snap, 3ull * SNAP_SIZE + 512, two), 0);
-    snap_assert_image(b, dc_store_volumes(b->store), one, "content", SNAP_SIZE);
-    snap_assert_image(b, dc_store_volumes(b->store), two, "content", 3ull * SNAP_SIZE + 512);
-    assert_int_equal(dc_store_load(b->store, two, &v, &b->err), 0);
-    assert_string_equal(v.source, snap);
-    assert_string_equal(v.fs, "xfs");
-}
-
-static void group_snapshot_is_created_and_removed(void **state)
-{
-    struct snap_bench *b = *state;
-    char volumes[2][DC_VOLUME_ID];
-    struct dc_group g, got;
-    struct dc_snapshot s;
-
-    snap_volume(b, "v0", "zero", volumes[0]);
-    snap_volume(b, "v1", "one", volumes[1]);
-    const char *const ids[] = {volumes[0], volumes[1]};
-    assert_int_equal(snap_group(b, "g", ids, 2, &g), 0);
-    assert_int_equal(dc_group_load(b->store, g.id, &got, &b->err), 0);
-    assert_int_equal(got.n, 2);
-    snap_assert_image(b, dc_store_snapshots(b->store), got.members[1], "one", SNAP_SIZE);
-
-    assert_int_equal(dc_snapshot_load(b->store, got.members[0], &s, &b->err), 0);
-    assert_string_equal(s.group, g.id);
-    assert_int_equal(dc_snapshot_remove(b->store, s.id, &b->err), -1);
-    assert_int_equal(b->err.kind, DC_BAD_INPUT);
-    dc_err_clear(&b->err);
-
-    assert_int_equal(dc_group_remove(b->store, g.id, &b->err), 0);
-    assert_int_equal(dc_group_remove(b->store, g.id, &b->err), 0);
-    assert_int_equal(dc_group_remove(b->store, "..", &b->err), 0);
-    assert_int_equal(snap_entries(b, "snapshots"), 0);
-    assert_int_equal(snap_entries(b, "groups"), 0);
-}
-
-/* The member is not listed, blocks nothing, and is removed at the next start. */
-static void member_without_its_group_is_hidden_and_removed(void **state)
-{
-    struct snap_bench *b = *state;
-    char volume[DC_VOLUME_ID];
-    struct dc_snapshot s;
-    struct dc_group g;
-
-    snap_volume(b, "v", "content", volume);
-    const char *const ids[] = {volume};
-    for (int round = 0; round < 2; round++) {
-        assert_int_equal(snap_group(b, "g", ids, 1, &g), 0);
-        assert_int_equal(dc_object_dir_remove(dc_store_groups(b->store), g.id, &b->err), 0);
-        dc_err_clear(&b->err);
-        assert_int_equal(dc_snapshot_load(b->store, g.members[0], &s, &b->err), -1);
-        assert_int_equal(b->err.kind, DC_NOT_FOUND);
-        assert_true(snap_there(b, "snapshots", g.members[0], ""));
-    }
-    snap_close(b);
-    snap_open(b);
-    assert_int_equal(snap_entries(b, "snapshots"), 0);
-}
-
-static void damaged_snapshot_is_reported_and_can_be_removed(void **state)
-{
-    struct snap_bench *b = *state;
-    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], path[256];
-    struct dc_snapshot s;
-
-    snap_volume(b, "v", "content", volume);
-    assert_int_equal(snap_take(b, "s", volume, snap), 0);
-    (void)snprintf(path, sizeof path, "%s/snapshots/%s/meta.json", b->dir, snap);
-    assert_int_equal(truncate(path, 5), 0);
-    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), -1);
-    assert_int_equal(b->err.kind, DC_CORRUPT);
-    dc_err_clear(&b->err);
-    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
-    assert_int_equal(snap_entries(b, "snapshots"), 0);
-}
-
-static void lost_directory_is_reported_as_unavailable(void **state)
-{
-    struct snap_bench *b = *state;
-    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], here[128], away[128];
-    struct dc_ids ids;
-
-    snap_volume(b, "v", "content", volume);
-    assert_int_equal(snap_take(b, "s", volume, snap), 0);
-    (void)snprintf(here, sizeof here, "%s/snapshots", b->dir);
-    (void)snprintf(away, sizeof away, "%s/away", b->dir);
-    assert_int_equal(rename(here, away), 0);
-    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), -1);
-    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
-    dc_err_clear(&b->err);
-    assert_int_equal(dc_snapshot_list(b->store, &ids, &b->err), -1);
-    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
-    assert_int_equal(snap_take(b, "other", volume, snap), -1);
-    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
-    assert_int_equal(rename(away, here), 0);
-}
-
-/* --- Killed at each step --- */
 
 struct world {
     char volumes[2][DC_VOLUME_ID];
@@ -329,7 +193,8 @@ static void kill_each_step(struct snap_bench *b, struct world *w,
     assert_true(nth > least); /* the kills did take effect */
 }
 
-static void kill_at_any_step_leaves_all_or_nothing(void **state)
+/* This test comes first, because it forks and the others start threads. */
+TEST_WITH(kill_at_any_step_leaves_all_or_nothing, bench_open, bench_close)
 {
     struct snap_bench *b = *state;
     struct world w;
@@ -351,19 +216,133 @@ static void kill_at_any_step_leaves_all_or_nothing(void **state)
     snap_open(b);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
-
-int main(void)
+TEST_WITH(snapshot_outlives_its_volume, bench_open, bench_close)
 {
-    const struct CMUnitTest tests[] = {
-        /* First, because it forks and the others start threads. */
-        TEST(kill_at_any_step_leaves_all_or_nothing),
-        TEST(snapshot_outlives_its_volume),
-        TEST(volumes_and_snapshots_are_cloned),
-        TEST(group_snapshot_is_created_and_removed),
-        TEST(member_without_its_group_is_hidden_and_removed),
-        TEST(damaged_snapshot_is_reported_and_can_be_removed),
-        TEST(lost_directory_is_reported_as_unavailable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    struct snap_bench *b = *state;
+    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID];
+    struct dc_snapshot s;
+
+    snap_volume(b, "v", "content", volume);
+    assert_int_equal(snap_take(b, "s", volume, snap), 0);
+    assert_int_equal(dc_store_remove(b->store, volume, &b->err), 0);
+    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), 0);
+    assert_string_equal(s.volume, volume);
+    assert_string_equal(s.fs, "xfs");
+    assert_true(s.taken_ns > 0);
+    snap_assert_image(b, dc_store_snapshots(b->store), snap, "content", SNAP_SIZE);
+
+    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
+    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
+    assert_int_equal(dc_snapshot_remove(b->store, "../volumes", &b->err), 0);
+    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), -1);
+    assert_int_equal(b->err.kind, DC_NOT_FOUND);
+    assert_int_equal(snap_entries(b, "snapshots"), 0);
 }
+
+TEST_WITH(volumes_and_snapshots_are_cloned, bench_open, bench_close)
+{
+    struct snap_bench *b = *state;
+    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], one[DC_VOLUME_ID], two[DC_VOLUME_ID];
+    struct dc_volume v;
+
+    snap_volume(b, "v", "content", volume);
+    assert_int_equal(snap_take(b, "s", volume, snap), 0);
+    assert_int_equal(snap_clone(b, "one", volume, SNAP_SIZE, one), 0);
+    assert_int_equal(snap_clone(b, "two", snap, 3ull * SNAP_SIZE + 512, two), 0);
+    snap_assert_image(b, dc_store_volumes(b->store), one, "content", SNAP_SIZE);
+    snap_assert_image(b, dc_store_volumes(b->store), two, "content", 3ull * SNAP_SIZE + 512);
+    assert_int_equal(dc_store_load(b->store, two, &v, &b->err), 0);
+    assert_string_equal(v.source, snap);
+    assert_string_equal(v.fs, "xfs");
+}
+
+TEST_WITH(group_snapshot_is_created_and_removed, bench_open, bench_close)
+{
+    struct snap_bench *b = *state;
+    char volumes[2][DC_VOLUME_ID];
+    struct dc_group g, got;
+    struct dc_snapshot s;
+
+    snap_volume(b, "v0", "zero", volumes[0]);
+    snap_volume(b, "v1", "one", volumes[1]);
+    const char *const ids[] = {volumes[0], volumes[1]};
+    assert_int_equal(snap_group(b, "g", ids, 2, &g), 0);
+    assert_int_equal(dc_group_load(b->store, g.id, &got, &b->err), 0);
+    assert_int_equal(got.n, 2);
+    snap_assert_image(b, dc_store_snapshots(b->store), got.members[1], "one", SNAP_SIZE);
+
+    assert_int_equal(dc_snapshot_load(b->store, got.members[0], &s, &b->err), 0);
+    assert_string_equal(s.group, g.id);
+    assert_int_equal(dc_snapshot_remove(b->store, s.id, &b->err), -1);
+    assert_int_equal(b->err.kind, DC_BAD_INPUT);
+    dc_err_clear(&b->err);
+
+    assert_int_equal(dc_group_remove(b->store, g.id, &b->err), 0);
+    assert_int_equal(dc_group_remove(b->store, g.id, &b->err), 0);
+    assert_int_equal(dc_group_remove(b->store, "..", &b->err), 0);
+    assert_int_equal(snap_entries(b, "snapshots"), 0);
+    assert_int_equal(snap_entries(b, "groups"), 0);
+}
+
+/* The member is not listed, blocks nothing, and is removed at the next start. */
+TEST_WITH(member_without_its_group_is_hidden_and_removed, bench_open, bench_close)
+{
+    struct snap_bench *b = *state;
+    char volume[DC_VOLUME_ID];
+    struct dc_snapshot s;
+    struct dc_group g;
+
+    snap_volume(b, "v", "content", volume);
+    const char *const ids[] = {volume};
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(snap_group(b, "g", ids, 1, &g), 0);
+        assert_int_equal(dc_object_dir_remove(dc_store_groups(b->store), g.id, &b->err), 0);
+        dc_err_clear(&b->err);
+        assert_int_equal(dc_snapshot_load(b->store, g.members[0], &s, &b->err), -1);
+        assert_int_equal(b->err.kind, DC_NOT_FOUND);
+        assert_true(snap_there(b, "snapshots", g.members[0], ""));
+    }
+    snap_close(b);
+    snap_open(b);
+    assert_int_equal(snap_entries(b, "snapshots"), 0);
+}
+
+TEST_WITH(damaged_snapshot_is_reported_and_can_be_removed, bench_open, bench_close)
+{
+    struct snap_bench *b = *state;
+    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], path[256];
+    struct dc_snapshot s;
+
+    snap_volume(b, "v", "content", volume);
+    assert_int_equal(snap_take(b, "s", volume, snap), 0);
+    (void)snprintf(path, sizeof path, "%s/snapshots/%s/meta.json", b->dir, snap);
+    assert_int_equal(truncate(path, 5), 0);
+    assert_int_equal(dc_snapshot_load(b->store, snap, &s, &b->err), -1);
+    assert_int_equal(b->err.kind, DC_CORRUPT);
+    dc_err_clear(&b->err);
+    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), 0);
+    assert_int_equal(snap_entries(b, "snapshots"), 0);
+}
+
+TEST_WITH(lost_directory_is_reported_as_unavailable, bench_open, bench_close)
+{
+    struct snap_bench *b = *state;
+    char volume[DC_VOLUME_ID], snap[DC_VOLUME_ID], here[128], away[128];
+    struct dc_ids ids;
+
+    snap_volume(b, "v", "content", volume);
+    assert_int_equal(snap_take(b, "s", volume, snap), 0);
+    (void)snprintf(here, sizeof here, "%s/snapshots", b->dir);
+    (void)snprintf(away, sizeof away, "%s/away", b->dir);
+    assert_int_equal(rename(here, away), 0);
+    assert_int_equal(dc_snapshot_remove(b->store, snap, &b->err), -1);
+    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
+    dc_err_clear(&b->err);
+    assert_int_equal(dc_snapshot_list(b->store, &ids, &b->err), -1);
+    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
+    assert_int_equal(snap_take(b, "other", volume, snap), -1);
+    assert_int_equal(b->err.kind, DC_UNAVAILABLE);
+    assert_int_equal(rename(away, here), 0);
+}
+
+/* --- Killed at each step --- */

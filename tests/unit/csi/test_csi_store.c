@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_store.c - volumes on disk, and what crashes leave of them. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/store/store.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 
 struct bench {
     char dir[FIXTURE_DIR];
@@ -61,7 +56,7 @@ static bool is_there(const struct bench *b, const char *below)
     return lstat(path, &st) == 0;
 }
 
-static void volume_is_created_loaded_and_removed(void **state)
+TEST_WITH(volume_is_created_loaded_and_removed, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("../a/b", 1ull << 40),
@@ -93,7 +88,7 @@ static void volume_is_created_loaded_and_removed(void **state)
     assert_int_equal(b->err.kind, DC_NOT_FOUND);
 }
 
-static void oversized_volume_leaves_nothing_behind(void **state)
+TEST_WITH(oversized_volume_leaves_nothing_behind, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("huge", 1ull << 62);
@@ -115,7 +110,7 @@ static void make(const struct bench *b, const char *name)
     assert_int_equal(close(fd), 0);
 }
 
-static void crash_leftovers_are_removed_at_the_start(void **state)
+TEST_WITH(crash_leftovers_are_removed_at_the_start, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("kept", DC_MIB), got;
@@ -136,7 +131,7 @@ static void crash_leftovers_are_removed_at_the_start(void **state)
 }
 
 /* Those leftovers must not block the next call either. */
-static void crash_leftovers_do_not_block_the_next_call(void **state)
+TEST_WITH(crash_leftovers_do_not_block_the_next_call, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("again", DC_MIB);
@@ -153,7 +148,7 @@ static void crash_leftovers_do_not_block_the_next_call(void **state)
     assert_false(is_there(b, v.id));
 }
 
-static void second_driver_cannot_open_the_directory(void **state)
+TEST_WITH(second_driver_cannot_open_the_directory, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_csi_store *other = NULL;
@@ -163,7 +158,7 @@ static void second_driver_cannot_open_the_directory(void **state)
     assert_null(other);
 }
 
-static void volumes_are_listed_in_order(void **state)
+TEST_WITH(volumes_are_listed_in_order, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_ids ids = {0};
@@ -181,7 +176,7 @@ static void volumes_are_listed_in_order(void **state)
     dc_ids_free(&ids);
 }
 
-static void mount_locations_are_saved_and_loaded(void **state)
+TEST_WITH(mount_locations_are_saved_and_loaded, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("staged", DC_MIB);
@@ -199,7 +194,7 @@ static void mount_locations_are_saved_and_loaded(void **state)
 }
 
 /* A power loss just after the record was written leaves an empty file. */
-static void empty_locations_file_is_not_damage(void **state)
+TEST_WITH(empty_locations_file_is_not_damage, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("a", DC_MIB);
@@ -214,7 +209,7 @@ static void empty_locations_file_is_not_damage(void **state)
 }
 
 /* After the disk is lost, its volumes must not be reported as not found. */
-static void lost_directory_is_reported_as_unavailable(void **state)
+TEST_WITH(lost_directory_is_reported_as_unavailable, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("lost", DC_MIB), got;
@@ -239,7 +234,7 @@ static void lost_directory_is_reported_as_unavailable(void **state)
     }
 }
 
-static void damaged_volume_is_reported_and_can_be_removed(void **state)
+TEST_WITH(damaged_volume_is_reported_and_can_be_removed, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("damaged", DC_MIB), got;
@@ -256,23 +251,4 @@ static void damaged_volume_is_reported_and_can_be_removed(void **state)
     assert_int_equal(b->err.kind, DC_CORRUPT);
     dc_err_clear(&b->err);
     assert_int_equal(dc_store_remove(b->store, v.id, &b->err), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(volume_is_created_loaded_and_removed),
-        TEST(oversized_volume_leaves_nothing_behind),
-        TEST(crash_leftovers_are_removed_at_the_start),
-        TEST(crash_leftovers_do_not_block_the_next_call),
-        TEST(second_driver_cannot_open_the_directory),
-        TEST(volumes_are_listed_in_order),
-        TEST(mount_locations_are_saved_and_loaded),
-        TEST(lost_directory_is_reported_as_unavailable),
-        TEST(damaged_volume_is_reported_and_can_be_removed),
-        TEST(empty_locations_file_is_not_damage),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

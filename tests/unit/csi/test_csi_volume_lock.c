@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_volume_lock.c - one call at a time for one volume. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "csi/store/volume_lock.h"
+#include "lib/test.h"
 
-static void exclusive_lock_has_one_holder(void **state)
+TEST(exclusive_lock_has_one_holder)
 {
     struct dc_volume_lock a = {0}, b = {0}, again = {0};
     struct dc_volume_locks locks;
     struct dc_err err = {0};
 
-    (void)state;
     dc_volume_locks_init(&locks);
     assert_int_equal(dc_volume_lock_take(&locks, "a", &a, &err), 0);
     assert_int_equal(dc_volume_lock_take(&locks, "b", &b, &err), 0);
@@ -33,13 +26,12 @@ static void exclusive_lock_has_one_holder(void **state)
     dc_volume_locks_done(&locks);
 }
 
-static void shared_and_exclusive_locks_exclude_each_other(void **state)
+TEST(shared_and_exclusive_locks_exclude_each_other)
 {
     struct dc_volume_lock a = {0}, b = {0}, alone = {0};
     struct dc_volume_locks locks;
     struct dc_err err = {0};
 
-    (void)state;
     dc_volume_locks_init(&locks);
     assert_int_equal(dc_volume_lock_share(&locks, "a", &a, &err), 0);
     assert_int_equal(dc_volume_lock_share(&locks, "a", &b, &err), 0);
@@ -55,12 +47,4 @@ static void shared_and_exclusive_locks_exclude_each_other(void **state)
     dc_volume_lock_release(&alone);
     assert_null(locks.entries);
     dc_volume_locks_done(&locks);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(exclusive_lock_has_one_holder),
-        cmocka_unit_test(shared_and_exclusive_locks_exclude_each_other)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/csi/test_csi_volume_record.c - volume IDs, and the encoding of records. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "csi/store/volume_record.h"
+#include "lib/test.h"
 
-static void volume_ids_are_stable_and_distinct(void **state)
+TEST(volume_ids_are_stable_and_distinct)
 {
     static const char *const names[] = {"pvc-1", "pvc-2", "a/b", "../../etc",
                                         ".",     "\t",    "a/b "};
     char ids[DC_LEN(names)][DC_VOLUME_ID], again[DC_VOLUME_ID];
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(names); i++) {
         assert_int_equal(dc_volume_id(names[i], ids[i], &err), 0);
         assert_int_equal(dc_volume_id(names[i], again, &err), 0);
@@ -30,7 +24,7 @@ static void volume_ids_are_stable_and_distinct(void **state)
     }
 }
 
-static void foreign_volume_ids_are_refused(void **state)
+TEST(foreign_volume_ids_are_refused)
 {
     static const char *const ids[] = {
         "",
@@ -43,12 +37,11 @@ static void foreign_volume_ids_are_refused(void **state)
         "pvc-0123456789abcdef0123456789abcdef",
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(ids); i++)
         assert_false(dc_volume_id_ok(ids[i]));
 }
 
-static void volume_record_survives_encoding(void **state)
+TEST(volume_record_survives_encoding)
 {
     const struct dc_volume v = {
         .id = "vol-0123456789abcdef0123456789abcdef",
@@ -61,7 +54,6 @@ static void volume_record_survives_encoding(void **state)
     struct dc_err err = {0};
     struct dc_volume got;
 
-    (void)state;
     dc_autofree char *text = dc_volume_encode(&v);
     assert_non_null(text);
     assert_int_equal(dc_volume_decode(text, &got, &err), 0);
@@ -73,7 +65,7 @@ static void volume_record_survives_encoding(void **state)
     assert_string_equal(got.formatting, v.formatting);
 }
 
-static void volume_source_survives_encoding_and_is_optional(void **state)
+TEST(volume_source_survives_encoding_and_is_optional)
 {
     const struct dc_volume v = {.id = "vol-0123456789abcdef0123456789abcdef",
                                 .name = "n",
@@ -84,7 +76,6 @@ static void volume_source_survives_encoding_and_is_optional(void **state)
     struct dc_err err = {0};
     struct dc_volume got;
 
-    (void)state;
     dc_autofree char *text = dc_volume_encode(&v);
     assert_non_null(text);
     assert_int_equal(dc_volume_decode(text, &got, &err), 0);
@@ -100,7 +91,7 @@ static void volume_source_survives_encoding_and_is_optional(void **state)
     assert_false(got.grow);
 }
 
-static void snapshot_record_survives_encoding(void **state)
+TEST(snapshot_record_survives_encoding)
 {
     const struct dc_snapshot s = {.id = "snap-0123456789abcdef0123456789abcdef",
                                   .name = "a/..\n\xc3\xa4",
@@ -114,7 +105,6 @@ static void snapshot_record_survives_encoding(void **state)
     struct dc_err err = {0};
     struct dc_snapshot got = {0};
 
-    (void)state;
     dc_autofree char *text = dc_snapshot_encode(&s);
     assert_non_null(text);
     assert_int_equal(dc_snapshot_decode(text, &got, &err), 0);
@@ -131,7 +121,7 @@ static void snapshot_record_survives_encoding(void **state)
     assert_int_equal(err.kind, DC_CORRUPT);
 }
 
-static void group_record_is_decoded_unless_damaged(void **state)
+TEST(group_record_is_decoded_unless_damaged)
 {
 #define GROUP "{\"version\":1,\"id\":\"g\",\"name\":\"n\",\"takenNs\":"
     static const char *const damaged[] = {
@@ -144,7 +134,6 @@ static void group_record_is_decoded_unless_damaged(void **state)
     struct dc_err err = {0};
     struct dc_group got;
 
-    (void)state;
     for (size_t i = 0; i < g.n; i++) {
         (void)snprintf(g.volumes[i], DC_VOLUME_ID, "v%zu", i);
         (void)snprintf(g.members[i], DC_VOLUME_ID, "s%zu", i);
@@ -162,12 +151,11 @@ static void group_record_is_decoded_unless_damaged(void **state)
     }
 }
 
-static void group_member_ids_never_collide(void **state)
+TEST(group_member_ids_never_collide)
 {
     char one[DC_VOLUME_ID], two[DC_VOLUME_ID], other[DC_VOLUME_ID];
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_member_id("group-1", "vol-1", one, &err), 0);
     assert_int_equal(dc_member_id("group-1", "vol-1", other, &err), 0);
     assert_string_equal(one, other);
@@ -179,7 +167,7 @@ static void group_member_ids_never_collide(void **state)
     assert_false(dc_id_ok(DC_VOLUME_PREFIX, one));
 }
 
-static void damaged_volume_record_is_refused(void **state)
+TEST(damaged_volume_record_is_refused)
 {
 #define HEAD "{\"version\":1,\"id\":\"v\",\"name\":\"n\","
     static const char *const texts[] = {
@@ -193,7 +181,6 @@ static void damaged_volume_record_is_refused(void **state)
         HEAD "\"size\":1,\"capacity\":1,\"fs\":7,\"formatting\":\"\"}",
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(texts); i++) {
         struct dc_err err = {0};
         struct dc_volume got;
@@ -203,7 +190,7 @@ static void damaged_volume_record_is_refused(void **state)
     }
 }
 
-static void mount_locations_are_added_and_dropped(void **state)
+TEST(mount_locations_are_added_and_dropped)
 {
     struct dc_csi_location staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
     struct dc_csi_location one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
@@ -212,7 +199,6 @@ static void mount_locations_are_added_and_dropped(void **state)
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
     assert_int_equal(dc_locations_add(&p, &one, &err), 0);
     assert_int_equal(dc_locations_add(&p, &two, &err), 0);
@@ -235,14 +221,13 @@ static void mount_locations_are_added_and_dropped(void **state)
     assert_null(got.staged.path);
 }
 
-static void mount_locations_of_another_boot_are_ignored(void **state)
+TEST(mount_locations_of_another_boot_are_ignored)
 {
     struct dc_csi_location staged = {.path = (char[]){"/s"}, .cap = "aa"};
     dc_autolocations struct dc_locations p = {0};
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
     dc_autofree char *text = dc_locations_encode(&p, "boot-1");
     assert_int_equal(dc_locations_decode(text, "boot-2", &got, &err), 0);
@@ -254,13 +239,12 @@ static void mount_locations_of_another_boot_are_ignored(void **state)
     assert_int_equal(err.kind, DC_CORRUPT);
 }
 
-static void number_of_mount_locations_is_limited(void **state)
+TEST(number_of_mount_locations_is_limited)
 {
     dc_autolocations struct dc_locations p = {0};
     struct dc_err err = {0};
     char path[32];
 
-    (void)state;
     for (int i = 0; i < DC_LOCATIONS_MAX; i++) {
         (void)snprintf(path, sizeof path, "/%d", i);
         assert_int_equal(dc_locations_add(&p, &(struct dc_csi_location){.path = path}, &err),
@@ -269,22 +253,4 @@ static void number_of_mount_locations_is_limited(void **state)
     assert_int_equal(
         dc_locations_add(&p, &(struct dc_csi_location){.path = (char[]){"/x"}}, &err), -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(volume_ids_are_stable_and_distinct),
-        cmocka_unit_test(foreign_volume_ids_are_refused),
-        cmocka_unit_test(volume_record_survives_encoding),
-        cmocka_unit_test(volume_source_survives_encoding_and_is_optional),
-        cmocka_unit_test(snapshot_record_survives_encoding),
-        cmocka_unit_test(group_record_is_decoded_unless_damaged),
-        cmocka_unit_test(group_member_ids_never_collide),
-        cmocka_unit_test(damaged_volume_record_is_refused),
-        cmocka_unit_test(mount_locations_are_added_and_dropped),
-        cmocka_unit_test(mount_locations_of_another_boot_are_ignored),
-        cmocka_unit_test(number_of_mount_locations_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_datasources_objects.c - the status of a DataSource, and the labels that it gets from its image. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "datasources/datasources.h"
+#include "lib/test.h"
 
 static void expect_json(const json_t *got, const char *want)
 {
@@ -27,11 +22,10 @@ static void expect_json(const json_t *got, const char *want)
     "\",\"message\":\"m\",\"lastTransitionTime\":\"" since "\",\"lastHeartbeatTime\":\"" heard \
     "\"}]"
 
-static void the_status_keeps_condition_times_until_they_change(void **state)
+TEST(the_status_keeps_condition_times_until_they_change)
 {
     struct dc_ds_plan p = {.reason = "NotFound", .message = "m", .origin = {0}};
 
-    (void)state;
     dc_autojson json_t *first = dc_ds_status_make(&p, NULL, "t1");
     expect_json(first, "{\"source\":{}," CONDITION("False", "NotFound", "t1", "t1") "}");
 
@@ -52,7 +46,7 @@ static void the_status_keeps_condition_times_until_they_change(void **state)
                            "True", "Ready", "t4", "t4") "}");
 }
 
-static void a_datasource_gets_the_labels_of_its_image(void **state)
+TEST(a_datasource_gets_the_labels_of_its_image)
 {
     dc_autojson json_t *origin = json_loads(
         "{\"metadata\":{\"labels\":{\"instancetype.kubevirt.io/default-preference\":\"fedora\","
@@ -68,20 +62,9 @@ static void a_datasource_gets_the_labels_of_its_image(void **state)
                    "\"test.kubevirt.io/same\":\"s\"}}}",
                    0, NULL);
 
-    (void)state;
     dc_autojson json_t *labels = dc_ds_labels_make(ds, origin);
     expect_json(labels, "{\"instancetype.kubevirt.io/default-preference\":\"fedora\","
                         "\"kubevirt.io/a\":\"b\",\"test.kubevirt.io/old\":\"new\"}");
     assert_null(dc_ds_labels_make(origin, origin));
     assert_null(dc_ds_labels_make(ds, NULL));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_status_keeps_condition_times_until_they_change),
-        cmocka_unit_test(a_datasource_gets_the_labels_of_its_image),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

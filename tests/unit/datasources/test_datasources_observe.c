@@ -3,16 +3,11 @@
  * test_datasources_observe.c - the objects that a DataSource references, and when they count as
  * present.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "datasources/datasources.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define OBJECT(name, more) \
@@ -37,7 +32,7 @@ static void put_object(struct dc_view *v, enum dc_kube_kind kind, const char *ob
         view_put(v, kind, json_loads(object, 0, NULL));
 }
 
-static void the_referenced_objects_decide_the_ready_reason(void **state)
+TEST(the_referenced_objects_decide_the_ready_reason)
 {
     static const struct {
         const char *name;
@@ -70,7 +65,6 @@ static void the_referenced_objects_decide_the_ready_reason(void **state)
          "MaxReferenceDepthReached", "/"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_view *v = view_begin();
         dc_autojson json_t *ds = json_loads(SOURCE("self", ""), 0, NULL);
@@ -92,12 +86,4 @@ static void the_referenced_objects_decide_the_ready_reason(void **state)
             fail_msg("%s: %s, %s", rows[i].name, p.reason, origin);
         view_end(v);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_referenced_objects_decide_the_ready_reason)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,11 @@
  * test_datasources_plan.c - what a DataSource resolves to, and the reasons that CDI's clients
  * compare.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "datasources/datasources.h"
+#include "lib/test.h"
 
 #define CLAIM                    \
     {                            \
@@ -130,9 +125,8 @@ static const struct {
      "in namespace m; expected a DataSource in n"},
 };
 
-static void each_state_has_its_condition_reason(void **state)
+TEST(each_state_has_its_condition_reason)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ds_observed o = rows[i].o;
         struct dc_ds_plan p;
@@ -146,11 +140,4 @@ static void each_state_has_its_condition_reason(void **state)
             p.ready != (strcmp(p.reason, "Ready") == 0))
             fail_msg("%s: %s, \"%s\": %s", rows[i].name, p.reason, p.origin.name, p.message);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_state_has_its_condition_reason)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_claim_data.c - whether a PVC has its data, judging by the PVC and its PV. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_data.h"
 
@@ -29,7 +23,7 @@
     "{\"metadata\":{\"annotations\":{" CHOSEN "}},\"spec\":{" spec \
     "},\"status\":{\"phase\":\"Bound\"}}"
 
-static void a_bound_pvc_has_its_data_only_if_its_pv_shows_it(void **state)
+TEST(a_bound_pvc_has_its_data_only_if_its_pv_shows_it)
 {
     static const struct {
         const char *rule, *claim, *volume;
@@ -85,7 +79,6 @@ static void a_bound_pvc_has_its_data_only_if_its_pv_shows_it(void **state)
          VOLUME("c", CHOSEN), DC_DATA_MISSING},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = rows[i].claim ? json_loads(rows[i].claim, 0, NULL) : NULL;
         dc_autojson json_t *volume =
@@ -98,12 +91,4 @@ static void a_bound_pvc_has_its_data_only_if_its_pv_shows_it(void **state)
         if (dc_judge_claim_data(claim, volume) != rows[i].data)
             fail_msg("%s: %d", rows[i].rule, (int)dc_judge_claim_data(claim, volume));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_bound_pvc_has_its_data_only_if_its_pv_shows_it)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

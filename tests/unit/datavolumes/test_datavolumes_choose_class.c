@@ -3,17 +3,12 @@
  * test_datavolumes_choose_class.c - which StorageClass a PVC gets, and what its StorageProfile
  * and the CDIConfig add.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "datavolumes/objects.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define VIRT    "\"storageclass.kubevirt.io/is-default-virt-class\":\"true\""
@@ -35,7 +30,7 @@ static json_t *parse(const char *text)
  * `class_name` is written into the PVC. The class is the one that Kubernetes would otherwise
  * choose.
  */
-static void the_storage_class_is_explicit_or_a_default(void **state)
+TEST(the_storage_class_is_explicit_or_a_default)
 {
     static const struct {
         const char *spec, *class_name, *class;
@@ -48,7 +43,6 @@ static void the_storage_class_is_explicit_or_a_default(void **state)
     };
     struct dc_view *v = view_begin();
 
-    (void)state;
     view_put(v, DC_KUBE_STORAGECLASS, parse(CLASS("new-b", "2026", DEFAULT, "p")));
     view_put(v, DC_KUBE_STORAGECLASS, parse(CLASS("new-a", "2026", DEFAULT, "p")));
     view_put(v, DC_KUBE_STORAGECLASS, parse(CLASS("old", "2025", DEFAULT, "p")));
@@ -113,11 +107,10 @@ static const struct {
 };
 
 /* The StorageClass is Ceph's, which prefers Block and ReadWriteMany. */
-static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
+TEST(the_pvc_gets_its_modes_from_the_storage_profile)
 {
     struct dc_view *v = view_begin();
 
-    (void)state;
     view_put(v, DC_KUBE_STORAGECLASS,
              parse(CLASS("ceph", "2026", DEFAULT, "rbd.csi.ceph.com")));
     view_put(v, DC_KUBE_CDICONFIG,
@@ -146,7 +139,7 @@ static void the_pvc_gets_its_modes_from_the_storage_profile(void **state)
     view_end(v);
 }
 
-static void the_pvc_is_at_least_as_large_as_the_drivers_minimum(void **state)
+TEST(the_pvc_is_at_least_as_large_as_the_drivers_minimum)
 {
     dc_autojson json_t *dv =
         parse("{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u\"},\"spec\":{"
@@ -154,7 +147,6 @@ static void the_pvc_is_at_least_as_large_as_the_drivers_minimum(void **state)
               "\"90Mi\"}}}}}");
     struct dc_view *v = view_begin();
 
-    (void)state;
     view_put(v, DC_KUBE_STORAGECLASS,
              parse(CLASS("a", "2026", DEFAULT, "hspc.csi.hitachi.com")));
     struct dc_dv_defaults d = {0};
@@ -163,15 +155,4 @@ static void the_pvc_is_at_least_as_large_as_the_drivers_minimum(void **state)
     assert_string_equal(dc_json_text_or_empty(made, "spec.resources.requests.storage"),
                         "1024Mi");
     view_end(v);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_storage_class_is_explicit_or_a_default),
-        cmocka_unit_test(the_pvc_gets_its_modes_from_the_storage_profile),
-        cmocka_unit_test(the_pvc_is_at_least_as_large_as_the_drivers_minimum),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_datavolumes_decisions.c - when a DataVolume deletes its source, and when it succeeds. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "datavolumes/decisions.h"
+#include "lib/test.h"
 
 #define OWN         .claim.owner = DC_DV_OWN
 #define BOUND       OWN, .claim.bound = true
@@ -88,9 +82,8 @@ static const struct {
     ROW(REST, PENDING, .size = DC_DV_SIZE_UNREPORTED, OWN),
 };
 
-static void each_observation_gets_the_expected_action_and_step(void **state)
+TEST(each_observation_gets_the_expected_action_and_step)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_dv_observed o = rows[i].observed;
 
@@ -103,20 +96,10 @@ static void each_observation_gets_the_expected_action_and_step(void **state)
     }
 }
 
-static void only_a_new_pvc_needs_its_clone_source(void **state)
+TEST(only_a_new_pvc_needs_its_clone_source)
 {
-    (void)state;
     assert_false(dc_dv_lacks_origin(
         &(struct dc_dv_observed){OWN, .reference.state = DC_DV_REFERENCE_WAITS}));
     assert_false(dc_dv_lacks_origin(&(struct dc_dv_observed){
         .pre_populated = true, .reference.state = DC_DV_REFERENCE_WAITS}));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_observation_gets_the_expected_action_and_step),
-        cmocka_unit_test(only_a_new_pvc_needs_its_clone_source)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

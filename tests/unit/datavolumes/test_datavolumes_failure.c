@@ -3,20 +3,14 @@
  * test_datavolumes_failure.c - when a source is retried, and the messages that CDI's clients
  * match.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "datavolumes/failure.h"
+#include "lib/test.h"
 
 #define RETRIED "; fix the source. Decant retries automatically"
 
 /* Unlike an Import, a DataVolume cannot be edited, and it recreates a deleted PVC. */
-static void errors_give_advice_that_applies_to_a_datavolume(void **state)
+TEST(errors_give_advice_that_applies_to_a_datavolume)
 {
     static const struct {
         const char *reason;
@@ -40,7 +34,6 @@ static void errors_give_advice_that_applies_to_a_datavolume(void **state)
         {"Other", DC_REMEDY_RETRY, 0, false, "why"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
         const struct dc_dv_observed o = {
             .member = "http",
@@ -58,7 +51,7 @@ static void errors_give_advice_that_applies_to_a_datavolume(void **state)
 }
 
 /* KubeVirt derives a VM's status from them. */
-static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
+TEST(errors_are_mapped_to_the_reasons_that_kubevirt_knows)
 {
     static const struct {
         const char *member, *reason;
@@ -73,7 +66,6 @@ static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
         {"http", "SourceCorrupt", true, "ChecksumError"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
         const struct dc_dv_observed o = {
             .member = all[i].member,
@@ -85,7 +77,7 @@ static void errors_are_mapped_to_the_reasons_that_kubevirt_knows(void **state)
 }
 
 /* A corrected source is noticed within minutes, and a wrong one costs little. */
-static void retry_delays_grow_like_those_of_the_kubelet(void **state)
+TEST(retry_delays_grow_like_those_of_the_kubelet)
 {
     static const struct {
         int64_t retries;
@@ -95,7 +87,6 @@ static void retry_delays_grow_like_those_of_the_kubelet(void **state)
         .member = "http",
         .population = {.phase = DC_PHASE_Failed, .reason = "SourceNotFound", .message = "404"}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(pauses); i++) {
         o.retries = pauses[i].retries;
         o.failed_ms = 0;
@@ -107,27 +98,15 @@ static void retry_delays_grow_like_those_of_the_kubelet(void **state)
 }
 
 /* Clients treat more than three restarts as a failure, and each may cost a download. */
-static void a_size_error_is_retried_four_times(void **state)
+TEST(a_size_error_is_retried_four_times)
 {
     struct dc_dv_observed o = {.member = "http",
                                .population = {.phase = DC_PHASE_Failed,
                                               .reason = "VolumeTooSmall",
                                               .remedy = DC_REMEDY_LARGER_VOLUME}};
 
-    (void)state;
     for (o.retries = 0; o.retries < 4; o.retries++)
         assert_true(dc_dv_is_retried(&o));
     assert_false(dc_dv_is_retried(&o));
     assert_true(dc_dv_cannot_read(&o)); /* the phase stays */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(errors_give_advice_that_applies_to_a_datavolume),
-        cmocka_unit_test(errors_are_mapped_to_the_reasons_that_kubevirt_knows),
-        cmocka_unit_test(retry_delays_grow_like_those_of_the_kubelet),
-        cmocka_unit_test(a_size_error_is_retried_four_times)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

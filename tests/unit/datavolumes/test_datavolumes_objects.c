@@ -3,16 +3,11 @@
  * test_datavolumes_objects.c - the source, the PVC and the status that are built for a
  * DataVolume.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "datavolumes/objects.h"
+#include "lib/test.h"
 
 #define META "\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u-1\"}"
 
@@ -45,7 +40,7 @@ static void expect_json(const char *what, const json_t *got, const char *want)
     }
 }
 
-static void each_source_becomes_an_import_clone_or_upload(void **state)
+TEST(each_source_becomes_an_import_clone_or_upload)
 {
     static const struct {
         const char *dv, *kind, *spec;
@@ -73,7 +68,6 @@ static void each_source_becomes_an_import_clone_or_upload(void **state)
          "{'source':{'kind':'VolumeSnapshot','name':'a'}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char spec[512], want[512];
 
@@ -95,7 +89,7 @@ static void each_source_becomes_an_import_clone_or_upload(void **state)
     }
 }
 
-static void the_pvc_gets_class_modes_and_size(void **state)
+TEST(the_pvc_gets_class_modes_and_size)
 {
     static const struct {
         const char *name;
@@ -148,7 +142,6 @@ static void the_pvc_gets_class_modes_and_size(void **state)
          "1048576"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *dv = make_dv("{\"source\":{\"pvc\":{\"name\":\"a\"}}}");
 
@@ -170,7 +163,7 @@ static void the_pvc_gets_class_modes_and_size(void **state)
     }
 }
 
-static void the_disk_size_excludes_the_file_system_overhead(void **state)
+TEST(the_disk_size_excludes_the_file_system_overhead)
 {
 #define OF(size) "\"resources\":{\"requests\":{\"storage\":\"" size "\"}}"
     static const struct {
@@ -210,7 +203,6 @@ static void the_disk_size_excludes_the_file_system_overhead(void **state)
          ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_dv_defaults defaults = rows[i].defaults;
         dc_autojson json_t *dv = make_dv(rows[i].spec);
@@ -225,7 +217,7 @@ static void the_disk_size_excludes_the_file_system_overhead(void **state)
 }
 
 /* Settings that have an effect are not listed. */
-static void settings_without_effect_are_listed(void **state)
+TEST(settings_without_effect_are_listed)
 {
 #define NOTE(key, value) "\"metadata\":{\"annotations\":{\"" key "\":\"" value "\"}},"
     static const struct {
@@ -249,7 +241,6 @@ static void settings_without_effect_are_listed(void **state)
     dc_autojson json_t *config = parse("{\"status\":{\"preallocation\":true}}");
     const struct dc_dv_defaults defaults = {.storage.config = config};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *dv = parse(rows[i].dv);
         struct dc_ignored ignored = {0};
@@ -260,19 +251,18 @@ static void settings_without_effect_are_listed(void **state)
     }
 }
 
-static void an_upload_pvc_has_the_metadata_that_virtctl_expects(void **state)
+TEST(an_upload_pvc_has_the_metadata_that_virtctl_expects)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = ""};
     dc_autojson json_t *dv = make_dv("{\"source\":{\"upload\":{}},\"storage\":{}}");
     dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
 
-    (void)state;
     assert_string_equal(dc_json_label(made, DC_LABEL_UPLOAD_TARGET), "true");
     assert_string_equal(dc_json_annotation(made, DC_ANNOTATION_CDI_TARGET), "");
 }
 
 /* The StorageClass specifies the file system. */
-static void the_size_of_the_pvc_allows_for_xfs(void **state)
+TEST(the_size_of_the_pvc_allows_for_xfs)
 {
     dc_autojson json_t *xfs = parse("{\"parameters\":{\"csi.storage.k8s.io/fstype\":\"xfs\"}}");
     const struct dc_dv_defaults defaults = {.storage.class_name = "", .storage.class = xfs};
@@ -281,13 +271,12 @@ static void the_size_of_the_pvc_allows_for_xfs(void **state)
               "\"storage\":\"500Mi\"}}}}}");
     dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(made, "spec.resources.requests.storage"),
                         "612Mi");
 }
 
 /* Labels and annotations are copied too, except for those that do not apply to a PVC. */
-static void spec_pvc_is_used_unchanged(void **state)
+TEST(spec_pvc_is_used_unchanged)
 {
     const struct dc_dv_defaults defaults = {.storage.class_name = "virt"};
     dc_autojson json_t *dv = parse(
@@ -299,7 +288,6 @@ static void spec_pvc_is_used_unchanged(void **state)
         "\"source\":{\"blank\":{}},\"pvc\":{\"accessModes\":[\"ReadWriteMany\"]}}}");
     dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
 
-    (void)state;
     expect_json(
         "spec", json_object_get(made, "spec"),
         "{\"accessModes\":[\"ReadWriteMany\"],\"dataSourceRef\":{\"apiGroup\":"
@@ -316,7 +304,7 @@ static void spec_pvc_is_used_unchanged(void **state)
 }
 
 /* For custom kinds, Kubernetes reads only dataSourceRef. */
-static void a_users_data_source_is_passed_as_data_source_ref(void **state)
+TEST(a_users_data_source_is_passed_as_data_source_ref)
 {
 #define GIVEN(group, kind) "{\"apiGroup\":\"" group "\",\"kind\":\"" kind "\",\"name\":\"s\"}"
     static const struct {
@@ -336,7 +324,6 @@ static void a_users_data_source_is_passed_as_data_source_ref(void **state)
     };
     const struct dc_dv_defaults defaults = {.storage.class_name = "", .bytes = DC_MIB};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *dv = make_dv(rows[i].spec);
         dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
@@ -348,7 +335,7 @@ static void a_users_data_source_is_passed_as_data_source_ref(void **state)
 }
 
 /* A volume of files may fill up later, but a file system with a disk is full from the start. */
-static void full_file_systems_are_marked(void **state)
+TEST(full_file_systems_are_marked)
 {
     static const struct {
         const char *dv, *labels;
@@ -361,7 +348,6 @@ static void full_file_systems_are_marked(void **state)
     };
     const struct dc_dv_defaults defaults = {.storage.class_name = ""};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *dv = parse(rows[i].dv);
         dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
@@ -371,7 +357,7 @@ static void full_file_systems_are_marked(void **state)
 }
 
 /* One time records the last change of the status, and the other that of any field. */
-static void condition_times_change_only_with_the_condition(void **state)
+TEST(condition_times_change_only_with_the_condition)
 {
     const struct dc_dv_observed o = {.name = "d"};
     struct dc_dv_plan p = {.progress = "N/A",
@@ -381,7 +367,6 @@ static void condition_times_change_only_with_the_condition(void **state)
     dc_autojson json_t *first = dc_dv_status_make(&o, &p, NULL, "t1");
     dc_autojson json_t *same = dc_dv_status_make(&o, &p, first, "t2");
 
-    (void)state;
     assert_true(json_equal(first, same));
     p.bound.reason = "Lost";
     p.running.is = true;
@@ -395,12 +380,11 @@ static void condition_times_change_only_with_the_condition(void **state)
 }
 
 /* A user's own retry annotation is not counted. */
-static void retries_are_kept_on_the_claim(void **state)
+TEST(retries_are_kept_on_the_claim)
 {
     static const char *const others[] = {
         "{}", "{\"metadata\": {\"annotations\": {\"" DC_ANNOTATION_RETRY "\": \"7\"}}}"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
         dc_autojson json_t *claim = json_loads(others[i], 0, NULL);
         dc_autojson json_t *patch = dc_dv_make_retry_patch(3);
@@ -412,7 +396,7 @@ static void retries_are_kept_on_the_claim(void **state)
 }
 
 /* What CDI's tests and KubeVirt's restores read on a DataVolume. */
-static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state)
+TEST(a_datavolume_gets_the_annotations_that_cdi_clients_read)
 {
     static const struct {
         const char *name;
@@ -444,7 +428,6 @@ static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state
          "{\"cdi.kubevirt.io/storage.populatedFor\":\"d\"}", "", NULL, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
         dc_autojson json_t *dv = json_pack(
             "{s{ss ss so} so}", "metadata", "name", "d", "namespace", "own", "annotations",
@@ -461,7 +444,7 @@ static void a_datavolume_gets_the_annotations_that_cdi_clients_read(void **state
     }
 }
 
-static void instance_type_labels_are_copied_for_kubevirt(void **state)
+TEST(instance_type_labels_are_copied_for_kubevirt)
 {
 #define LABELS(value)                                                    \
     "{\"metadata\":{\"labels\":{\"a\":\"b\",\"instancetype.kubevirt.io/" \
@@ -475,7 +458,6 @@ static void instance_type_labels_are_copied_for_kubevirt(void **state)
         {LABELS("own"), LABELS("claim"), "{}", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
         dc_autojson json_t *dv = parse(all[i].dv), *claim = parse(all[i].claim);
         dc_autojson json_t *origin = parse(all[i].origin);
@@ -489,7 +471,7 @@ static void instance_type_labels_are_copied_for_kubevirt(void **state)
     }
 }
 
-static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
+TEST(only_an_orphan_finalizer_that_decant_set_is_removed)
 {
 #define HELD "\"" DC_DATAVOLUME_FINALIZER "\""
     static const struct {
@@ -510,7 +492,6 @@ static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
          "[\"orphan\"]", true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[256];
 
@@ -524,26 +505,4 @@ static void only_an_orphan_finalizer_that_decant_set_is_removed(void **state)
         assert_string_equal(list, rows[i].finalizers);
         assert_int_equal(dc_json_at(patch, "metadata.annotations") != NULL, rows[i].noted);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_orphan_finalizer_that_decant_set_is_removed),
-        cmocka_unit_test(each_source_becomes_an_import_clone_or_upload),
-        cmocka_unit_test(the_pvc_gets_class_modes_and_size),
-        cmocka_unit_test(the_disk_size_excludes_the_file_system_overhead),
-        cmocka_unit_test(settings_without_effect_are_listed),
-        cmocka_unit_test(an_upload_pvc_has_the_metadata_that_virtctl_expects),
-        cmocka_unit_test(the_size_of_the_pvc_allows_for_xfs),
-        cmocka_unit_test(spec_pvc_is_used_unchanged),
-        cmocka_unit_test(a_users_data_source_is_passed_as_data_source_ref),
-        cmocka_unit_test(full_file_systems_are_marked),
-        cmocka_unit_test(condition_times_change_only_with_the_condition),
-        cmocka_unit_test(retries_are_kept_on_the_claim),
-        cmocka_unit_test(a_datavolume_gets_the_annotations_that_cdi_clients_read),
-        cmocka_unit_test(instance_type_labels_are_copied_for_kubevirt),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,11 @@
  * test_datavolumes_observe.c - who owns a PVC, the size of a new one, and what was reported
  * earlier.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "datavolumes/observe.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define DV(annotations, spec)                                                            \
@@ -60,7 +55,7 @@ static void begin_world(struct world *w, const char *dv, const char *claim, cons
     observe_world(w);
 }
 
-static void the_owner_of_an_existing_pvc_is_determined(void **state)
+TEST(the_owner_of_an_existing_pvc_is_determined)
 {
     static const char plain[] = DV("", BLANK);
     static const char adopts[] = DV("\"cdi.kubevirt.io/allowClaimAdoption\":\"true\"", BLANK);
@@ -87,7 +82,6 @@ static void the_owner_of_an_existing_pvc_is_determined(void **state)
          DC_DV_FOREIGN},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w;
 
@@ -98,7 +92,7 @@ static void the_owner_of_an_existing_pvc_is_determined(void **state)
     }
 }
 
-static void the_image_size_comes_from_the_imports_status(void **state)
+TEST(the_image_size_comes_from_the_imports_status)
 {
     static const struct {
         const char *import;
@@ -111,7 +105,6 @@ static void the_image_size_comes_from_the_imports_status(void **state)
         {IMPORT("\"status\":{\"virtualSize\":4096," PROBED "}"), DC_DV_SIZE_KNOWN, 4096},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w;
 
@@ -123,7 +116,7 @@ static void the_image_size_comes_from_the_imports_status(void **state)
 }
 
 /* Some drivers do not report the size of a snapshot. */
-static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
+TEST(a_snapshot_without_a_size_uses_that_of_its_pvc)
 {
 #define SNAPSHOT(noted, status)                                                               \
     "{\"metadata\":{\"name\":\"s\",\"namespace\":\"n\",\"uid\":\"s\",\"annotations\":{" noted \
@@ -164,7 +157,6 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
         {"the source PVC is gone", SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w;
         struct dc_dv_plan plan;
@@ -186,11 +178,10 @@ static void a_snapshot_without_a_size_uses_that_of_its_pvc(void **state)
     }
 }
 
-static void a_snapshot_has_the_volume_mode_of_its_content(void **state)
+TEST(a_snapshot_has_the_volume_mode_of_its_content)
 {
     struct world w;
 
-    (void)state;
     begin_world(&w, DV("", "\"source\":{\"snapshot\":{\"name\":\"s\"}},\"storage\":{}"), NULL,
                 NULL);
     put_object(
@@ -210,7 +201,7 @@ static void a_snapshot_has_the_volume_mode_of_its_content(void **state)
 }
 
 /* A server may come back, but a missing file does not. */
-static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
+TEST(only_a_permanent_probe_error_fails_the_datavolume)
 {
     static const struct {
         const char *import;
@@ -222,7 +213,6 @@ static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
         {IMPORT("\"status\":{" PROBLEM("SourceNotFound") "}"), DC_PHASE_Failed},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w;
 
@@ -235,7 +225,7 @@ static void only_a_permanent_probe_error_fails_the_datavolume(void **state)
 }
 
 /* Version 0.1 wrote no status.error, so its errors are classified by the condition. */
-static void an_error_is_classified_by_its_fields_not_its_text(void **state)
+TEST(an_error_is_classified_by_its_fields_not_its_text)
 {
 #define FAILED(reason, message, more)                                                        \
     "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"p\",\"ownerReferences\":[{" \
@@ -286,7 +276,6 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
          DC_DV_PAUSE},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_dv_plan plan;
         struct world w;
@@ -304,11 +293,10 @@ static void an_error_is_classified_by_its_fields_not_its_text(void **state)
 }
 
 /* A new controller continues from the stored phase, but a new PVC starts over. */
-static void the_stored_phase_counts_only_for_the_same_pvc(void **state)
+TEST(the_stored_phase_counts_only_for_the_same_pvc)
 {
     struct world w;
 
-    (void)state;
     begin_world(&w, DV("", BLANK), CLAIM("c-1", OWNER("u-1")), NULL);
     assert_int_equal(w.seen.observed.before, DC_DV_RUNNING);
     put_object(&w, DC_KUBE_PVC, CLAIM("c-2", OWNER("u-1")));
@@ -330,7 +318,7 @@ static void the_stored_phase_counts_only_for_the_same_pvc(void **state)
     "{\"metadata\":{\"name\":\"datavolume-u-1\",\"namespace\":\"n\",\"uid\":\"c-1\"}," \
     "\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," source "}}}"
 
-static void source_ref_is_resolved_only_within_permitted_namespaces(void **state)
+TEST(source_ref_is_resolved_only_within_permitted_namespaces)
 {
     static const char here[] = DV("", REFERENCE("")), there[] = DV("", REFERENCE(IN("g")));
     static const struct {
@@ -360,7 +348,6 @@ static void source_ref_is_resolved_only_within_permitted_namespaces(void **state
          CLONE("\"name\":\"b\""), DC_DV_REFERENCE_CHANGED, "n/b", 8192},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char origin[16] = "";
         struct world w;
@@ -382,7 +369,7 @@ static void source_ref_is_resolved_only_within_permitted_namespaces(void **state
 }
 
 /* Clients compare it with the StorageProfile. */
-static void the_clone_type_is_reported_in_cdis_terms(void **state)
+TEST(the_clone_type_is_reported_in_cdis_terms)
 {
 #define CLASS(strategy)                                               \
     "{\"metadata\":{\"name\":\"sc\",\"uid\":\"sc\",\"annotations\":{" \
@@ -400,7 +387,6 @@ static void the_clone_type_is_reported_in_cdis_terms(void **state)
         {CLASS("snapshot"), NULL, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w;
 
@@ -414,21 +400,4 @@ static void the_clone_type_is_reported_in_cdis_terms(void **state)
         assert_string_equal(w.seen.clone_type, rows[i].clone_type);
         view_end(w.view);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_owner_of_an_existing_pvc_is_determined),
-        cmocka_unit_test(the_image_size_comes_from_the_imports_status),
-        cmocka_unit_test(only_a_permanent_probe_error_fails_the_datavolume),
-        cmocka_unit_test(the_stored_phase_counts_only_for_the_same_pvc),
-        cmocka_unit_test(source_ref_is_resolved_only_within_permitted_namespaces),
-        cmocka_unit_test(a_snapshot_without_a_size_uses_that_of_its_pvc),
-        cmocka_unit_test(a_snapshot_has_the_volume_mode_of_its_content),
-        cmocka_unit_test(the_clone_type_is_reported_in_cdis_terms),
-        cmocka_unit_test(an_error_is_classified_by_its_fields_not_its_text),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,17 +3,12 @@
  * test_datavolumes_plan.c - the actions and the status of a DataVolume, with a row for each
  * rule that clients rely on.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "datavolumes/plan.h"
+#include "lib/test.h"
 
 #define WAITS "waiting for a pod"
 #define OWN   .claim.owner = DC_DV_OWN
@@ -485,9 +480,8 @@ static void fill_texts(struct dc_dv_observed *o)
             *texts[i] = "";
 }
 
-static void each_state_gets_the_expected_phase_and_conditions(void **state)
+TEST(each_state_gets_the_expected_phase_and_conditions)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct row *r = &rows[i];
         struct dc_dv_observed o = r->o;
@@ -512,12 +506,11 @@ static void each_state_gets_the_expected_phase_and_conditions(void **state)
     }
 }
 
-static void retries_are_reported_as_restarts(void **state)
+TEST(retries_are_reported_as_restarts)
 {
     struct dc_dv_observed o = {OWN, POPULATION(Filling, "Filling", "m", "")};
     struct dc_dv_plan p;
 
-    (void)state;
     fill_texts(&o);
     dc_dv_plan_next(&o, &p);
     assert_int_equal(p.restarts, 0);
@@ -526,24 +519,12 @@ static void retries_are_reported_as_restarts(void **state)
     assert_int_equal(p.restarts, 2);
 }
 
-static void every_phase_can_be_parsed_back_to_its_step(void **state)
+TEST(every_phase_can_be_parsed_back_to_its_step)
 {
-    (void)state;
     for (unsigned source = DC_DV_IMPORT; source <= DC_DV_UPLOAD; source++)
         for (unsigned step = 0; step < DC_DV_STEPS; step++)
             assert_int_equal(
                 dc_dv_step_of(dc_dv_phase((enum dc_dv_source)source, (enum dc_dv_step)step)),
                 step);
     assert_int_equal(dc_dv_step_of("Paused"), DC_DV_PENDING);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_state_gets_the_expected_phase_and_conditions),
-        cmocka_unit_test(retries_are_reported_as_restarts),
-        cmocka_unit_test(every_phase_can_be_parsed_back_to_its_step),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_datavolumes_pvc_protection.c - deleting the DataVolume CRD must not delete any PVC. */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include "datavolumes/controller.h"
 #include "runtime/names.h"
@@ -39,12 +40,5 @@ static const struct scene_case the_pvc_is_deleted_only_if_the_crd_is_known_to_st
     {"our finalizer is gone", "dv.metadata.finalizers=null", "not-selected"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(the_pvc_is_deleted_only_if_the_crd_is_known_to_stay, DELETED_DATAVOLUME,
-                    release_datavolume),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_pvc_is_deleted_only_if_the_crd_is_known_to_stay, DELETED_DATAVOLUME,
+           release_datavolume);

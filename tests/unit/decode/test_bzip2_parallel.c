@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/decode/test_bzip2_parallel.c - bzip2 streams of many blocks, with 1 to 16 threads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <bzlib.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/bzip2_scanner.h"
 #include "decode/codec.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 static char plain[6 * DC_MIB], packed[6 * DC_MIB];
@@ -89,9 +86,8 @@ static int reset(void **state)
     return 0;
 }
 
-static void thread_count_follows_the_memory_limit(void **state)
+TEST_WITH(thread_count_follows_the_memory_limit, reset, NULL)
 {
-    (void)state;
     add_random_stream(4 * DC_MIB); /* More than the smallest window holds. */
     assert_int_equal(decode(16, 0), DC_OK);
     assert_true(memory_peak > 100 * DC_MIB);
@@ -102,9 +98,8 @@ static void thread_count_follows_the_memory_limit(void **state)
     assert_int_equal(decode(16, 0), DC_OK);
 }
 
-static void long_runs_and_empty_streams_are_decoded(void **state)
+TEST_WITH(long_runs_and_empty_streams_are_decoded, reset, NULL)
 {
-    (void)state;
     add_stream(0);
     add_stream(2 * DC_MIB); /* Exactly fills a block's output buffer. */
     add_stream(0);
@@ -134,11 +129,10 @@ static void add_stream_containing(uint64_t magic)
     add_stream(len);
 }
 
-static void magic_numbers_inside_blocks_are_not_boundaries(void **state)
+TEST_WITH(magic_numbers_inside_blocks_are_not_boundaries, reset, NULL)
 {
     static const uint64_t magics[] = {0x314159265359, 0x177245385090};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(magics); i++) {
         struct bzip2_scanner scanner = {0};
         const size_t start = packed_len;
@@ -153,9 +147,8 @@ static void magic_numbers_inside_blocks_are_not_boundaries(void **state)
     assert_int_equal(decode(16, 0), DC_OK);
 }
 
-static void damage_is_never_accepted(void **state)
+TEST_WITH(damage_is_never_accepted, reset, NULL)
 {
-    (void)state;
     for (size_t i = 0; i < 3; i++)
         add_random_stream(10);
     const size_t whole = packed_len;
@@ -174,16 +167,4 @@ static void damage_is_never_accepted(void **state)
     memset(packed + 20, 0, sizeof packed - 20); /* A block without an end. */
     packed_len = sizeof packed;
     assert_int_equal(decode(2, 0), DC_CORRUPT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(thread_count_follows_the_memory_limit, reset),
-        cmocka_unit_test_setup(long_runs_and_empty_streams_are_decoded, reset),
-        cmocka_unit_test_setup(magic_numbers_inside_blocks_are_not_boundaries, reset),
-        cmocka_unit_test_setup(damage_is_never_accepted, reset),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

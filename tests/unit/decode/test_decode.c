@@ -3,14 +3,8 @@
  * unit/decode/test_decode.c - compressed data decodes correctly in any fragments, or is
  * refused.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/codec.h"
@@ -18,6 +12,7 @@
 #include "format/format.h"
 #include "lib/pack.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 #define MEMORY (4 * DC_MIB)
@@ -131,13 +126,12 @@ static enum dc_err_kind ends(const struct kind *k, const void *data, size_t len,
     return kind;
 }
 
-static void any_fragment_size_decodes_the_same(void **state)
+TEST(any_fragment_size_decodes_the_same)
 {
     static const size_t fragment[] = {1, 7, 4096, 0}, cap[] = {1, 7, 4096, 1 << 16};
     static const unsigned wait[] = {0, 2, 3};
     char *text = text_new(LARGE);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed small = {0}, large = {0};
 
@@ -158,13 +152,12 @@ static void any_fragment_size_decodes_the_same(void **state)
 }
 
 /* Some members are empty. Fragments of every size cross their boundaries. */
-static void concatenated_members_are_all_decoded(void **state)
+TEST(concatenated_members_are_all_decoded)
 {
     static const size_t parts[][4] = {
         {0, 0, 0, 0}, {SMALL, 0, 1, 0}, {0, SMALL, 0, 1}, {1, 2, 3, SMALL}};
     char *text = text_new(2 * SMALL);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds) * DC_LEN(parts); i++) {
         const struct kind *k = &kinds[i % DC_LEN(kinds)];
         const size_t *part = parts[i / DC_LEN(kinds)];
@@ -187,12 +180,11 @@ static void concatenated_members_are_all_decoded(void **state)
     free(text);
 }
 
-static void any_truncation_is_detected(void **state)
+TEST(any_truncation_is_detected)
 {
     char *text = text_new(SMALL);
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed p = {0};
 
@@ -217,7 +209,7 @@ static bool ignores_the_rest(const struct kind *k)
            strcmp(k->codec->stage.name, "bzip2") == 0;
 }
 
-static void trailing_bytes_are_accepted_depending_on_the_codec(void **state)
+TEST(trailing_bytes_are_accepted_depending_on_the_codec)
 {
     static const struct {
         const char *bytes;
@@ -227,7 +219,6 @@ static void trailing_bytes_are_accepted_depending_on_the_codec(void **state)
     char *text = text_new(SMALL);
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds) * DC_LEN(rows); i++) {
         const struct kind *k = &kinds[i % DC_LEN(kinds)];
         struct t_packed p = {0};
@@ -242,13 +233,12 @@ static void trailing_bytes_are_accepted_depending_on_the_codec(void **state)
     free(text);
 }
 
-static void long_trailer_is_skipped_but_a_broken_member_is_not(void **state)
+TEST(long_trailer_is_skipped_but_a_broken_member_is_not)
 {
     static const size_t zeros[] = {1, 511, 3 << 20}, others[] = {1, 4000, (1 << 20) + 1};
     char *text = text_new(SMALL), *rest = malloc((3 << 20) + (2 << 20));
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds) * 9; i++) {
         const struct kind *k = &kinds[i % DC_LEN(kinds)];
         size_t zero = zeros[i / DC_LEN(kinds) % 3], other = others[i / DC_LEN(kinds) / 3];
@@ -284,12 +274,11 @@ static void long_trailer_is_skipped_but_a_broken_member_is_not(void **state)
     free(text);
 }
 
-static void any_flipped_bit_is_detected(void **state)
+TEST(any_flipped_bit_is_detected)
 {
     char *text = text_new(SMALL);
     char *other = malloc(MEMORY);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed p = {0};
         uint32_t x = 1;
@@ -325,14 +314,13 @@ static void any_flipped_bit_is_detected(void **state)
     free(text);
 }
 
-static void upstream_failure_is_passed_on(void **state)
+TEST(upstream_failure_is_passed_on)
 {
     const struct dc_filter_faults faults = {
         .fail_at = 1000, .kind = DC_REMOTE, .fragment = 100};
     const struct dc_decode_options options = {.memory_bytes = MEMORY};
     char *text = text_new(LARGE), *borrowed = malloc(LARGE);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed p = {0};
         struct dc_source *src = NULL;
@@ -355,7 +343,7 @@ static void upstream_failure_is_passed_on(void **state)
 }
 
 /* Every compression that format/magic.c accepts has a codec. */
-static void every_name_has_a_codec(void **state)
+TEST(every_name_has_a_codec)
 {
     static const struct {
         const char *name;
@@ -365,7 +353,6 @@ static void every_name_has_a_codec(void **state)
                 {"xz", t_pack_xz},
                 {"bzip2", t_pack_bzip2}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_source_info info = {0};
         struct t_packed p = {0};
@@ -381,19 +368,4 @@ static void every_name_has_a_codec(void **state)
     }
     assert_null(dc_decode_find("raw"));
     assert_null(dc_decode_find("qcow2"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_fragment_size_decodes_the_same),
-        cmocka_unit_test(concatenated_members_are_all_decoded),
-        cmocka_unit_test(any_truncation_is_detected),
-        cmocka_unit_test(trailing_bytes_are_accepted_depending_on_the_codec),
-        cmocka_unit_test(long_trailer_is_skipped_but_a_broken_member_is_not),
-        cmocka_unit_test(any_flipped_bit_is_detected),
-        cmocka_unit_test(upstream_failure_is_passed_on),
-        cmocka_unit_test(every_name_has_a_codec),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,19 +5,14 @@
  */
 #include "decode/block_decoder.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/pack.h"
+#include "lib/test.h"
 
 enum { SMALL = 900, LARGE = 64 * 1024, PAGES = 40 };
 
@@ -97,13 +92,12 @@ static struct dc_block_decoder *decoder_new(enum dc_block_kind kind)
     return d;
 }
 
-static void decoder_is_reusable_for_consecutive_blocks(void **state)
+TEST(decoder_is_reusable_for_consecutive_blocks)
 {
     static const size_t len[] = {1, SMALL, LARGE, 4096, 512}, behind[] = {0, 1, 511};
     static const uint8_t junk[511] = {0x28, 0xb5, 0x2f, 0xfd, 0xff};
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_block_decoder *d = decoder_new(kinds[i].kind);
 
@@ -123,12 +117,11 @@ static void decoder_is_reusable_for_consecutive_blocks(void **state)
     dc_block_decoder_free(NULL);
 }
 
-static void other_sizes_are_refused(void **state)
+TEST(other_sizes_are_refused)
 {
     static const size_t wrong[] = {0, 1, SMALL - 1, SMALL + 1, LARGE};
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_block_decoder *d = decoder_new(kinds[i].kind);
         struct t_packed p = {0};
@@ -146,11 +139,10 @@ static void other_sizes_are_refused(void **state)
     }
 }
 
-static void any_truncation_is_detected(void **state)
+TEST(any_truncation_is_detected)
 {
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_block_decoder *d = decoder_new(kinds[i].kind);
         struct t_packed p = {0};
@@ -163,7 +155,7 @@ static void any_truncation_is_detected(void **state)
     }
 }
 
-static void decoded_size_must_be_within_the_range(void **state)
+TEST(decoded_size_must_be_within_the_range)
 {
     static const struct {
         size_t least, most;
@@ -175,7 +167,6 @@ static void decoded_size_must_be_within_the_range(void **state)
                 {1, SMALL - 1, DC_CORRUPT}};
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_block_decoder *d = decoder_new(kinds[i].kind);
         struct t_packed p = {0};
@@ -199,11 +190,10 @@ static void decoded_size_must_be_within_the_range(void **state)
  * Deflate has no checksum, so only memory safety can be checked. Codecs with a checksum must
  * not return wrong data.
  */
-static void corrupt_data_never_overflows_the_buffer(void **state)
+TEST(corrupt_data_never_overflows_the_buffer)
 {
     struct dc_err err;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct dc_block_decoder *d = decoder_new(kinds[i].kind);
         struct t_packed p = {0};
@@ -225,12 +215,11 @@ static void corrupt_data_never_overflows_the_buffer(void **state)
     }
 }
 
-static void counts_that_are_too_large(void **state)
+TEST(counts_that_are_too_large)
 {
     struct dc_block_decoder *d = decoder_new(DC_BLOCK_DEFLATE);
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_block_decoder_run(d, text, 1, text, 1ull << 32, 1ull << 32, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     dc_block_decoder_free(d);
@@ -238,13 +227,5 @@ static void counts_that_are_too_large(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decoder_is_reusable_for_consecutive_blocks),
-        cmocka_unit_test(other_sizes_are_refused),
-        cmocka_unit_test(any_truncation_is_detected),
-        cmocka_unit_test(corrupt_data_never_overflows_the_buffer),
-        cmocka_unit_test(counts_that_are_too_large),
-        cmocka_unit_test(decoded_size_must_be_within_the_range),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -3,14 +3,8 @@
  * unit/decode/test_decode_kept.c - decoding on a thread into kept buffers, with a source that
  * keeps buffers too.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/codec.h"
@@ -19,6 +13,7 @@
 #include "lib/pack.h"
 #include "lib/puller.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 #define MEMORY (4 * DC_MIB)
@@ -100,13 +95,12 @@ static void is_text(struct t_pulled *got, size_t len)
     assert_memory_equal(got->data, text, len);
 }
 
-static void any_fragment_size_decodes_the_same(void **state)
+TEST(any_fragment_size_decodes_the_same)
 {
     static const size_t fragment[] = {1, 7, 4096, 0}, cap[] = {1, 7, 4096, 1 << 16};
     static const unsigned wait[] = {0, 2, 3}, keeps[] = {0, 1, 3, 8};
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (size_t j = 0; j < DC_LEN(kinds) * 4 * 4 * 3 * 4; j++) {
         size_t i = j % DC_LEN(kinds), n = j / DC_LEN(kinds);
@@ -140,11 +134,10 @@ static void any_fragment_size_decodes_the_same(void **state)
 }
 
 /* The stages are those of a fill: digest, peek, two layers of compression, and blocks. */
-static void nested_decoders_work_in_a_pipeline(void **state)
+TEST(nested_decoders_work_in_a_pipeline)
 {
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (size_t j = 0; j < DC_LEN(kinds) * 9; j++) {
         const struct kind *inner = &kinds[j % DC_LEN(kinds)];
@@ -190,9 +183,8 @@ static void nested_decoders_work_in_a_pipeline(void **state)
     t_ears_close(&ears);
 }
 
-static void any_truncation_is_detected(void **state)
+TEST(any_truncation_is_detected)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         for (size_t cut = 0; cut < small[i].len; cut++) {
             char *exact = malloc(cut + 1);
@@ -216,9 +208,8 @@ static void any_truncation_is_detected(void **state)
 }
 
 /* All that was unpacked before the broken byte comes first, in whole buffers. */
-static void good_data_is_delivered_before_the_error(void **state)
+TEST(good_data_is_delivered_before_the_error)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed p = {0};
         struct t_pulled got;
@@ -237,11 +228,10 @@ static void good_data_is_delivered_before_the_error(void **state)
     }
 }
 
-static void may_be_closed_at_any_time(void **state)
+TEST(may_be_closed_at_any_time)
 {
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (unsigned j = 0; j < DC_LEN(kinds) * 40; j++) {
         size_t i = j % DC_LEN(kinds);
@@ -269,11 +259,10 @@ static void may_be_closed_at_any_time(void **state)
     t_ears_close(&ears);
 }
 
-static void upstream_failure_is_passed_on(void **state)
+TEST(upstream_failure_is_passed_on)
 {
     const struct dc_filter_faults faults = {.fail_at = 2000, .kind = DC_REMOTE};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds) * 3; i++) {
         size_t k = i % DC_LEN(kinds);
         const struct dc_source_memory m = {.data = large[k].data,
@@ -295,7 +284,7 @@ static void upstream_failure_is_passed_on(void **state)
     }
 }
 
-static void holes_in_compressed_input_are_read_as_zeros(void **state)
+TEST(holes_in_compressed_input_are_read_as_zeros)
 {
     struct t_packed p = {0};
     struct dc_stage *holes = NULL;
@@ -303,7 +292,6 @@ static void holes_in_compressed_input_are_read_as_zeros(void **state)
     struct t_pulled got;
     char *zeros = calloc(1, CAP);
 
-    (void)state;
     t_pack_xz(&p, text, SMALL);
     while (p.len % 4 != 0)
         t_pack_add(&p, "", 1);
@@ -322,14 +310,5 @@ static void holes_in_compressed_input_are_read_as_zeros(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_fragment_size_decodes_the_same),
-        cmocka_unit_test(nested_decoders_work_in_a_pipeline),
-        cmocka_unit_test(any_truncation_is_detected),
-        cmocka_unit_test(good_data_is_delivered_before_the_error),
-        cmocka_unit_test(may_be_closed_at_any_time),
-        cmocka_unit_test(upstream_failure_is_passed_on),
-        cmocka_unit_test(holes_in_compressed_input_are_read_as_zeros),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -3,20 +3,16 @@
  * unit/decode/test_decode_limits.c - memory limits of the decoders, and padding between
  * streams.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <lzma.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/codec.h"
 #include "lib/pack.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 enum { LEN = 100000 };
@@ -64,7 +60,7 @@ static void pack_xz_24(struct t_packed *p, const void *data, size_t len)
     t_pack_xz_dictionary(p, data, len, 24);
 }
 
-static void too_much_memory_is_refused_by_number(void **state)
+TEST(too_much_memory_is_refused_by_number)
 {
     static const struct {
         const struct dc_codec *codec;
@@ -84,7 +80,6 @@ static void too_much_memory_is_refused_by_number(void **state)
     struct dc_err err;
     size_t got = 0;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_packed p = {0};
 
@@ -106,7 +101,7 @@ static void too_much_memory_is_refused_by_number(void **state)
  * The memory for a block or window is allocated when the header requires it, within a separate
  * limit.
  */
-static void history_has_a_limit_of_its_own(void **state)
+TEST(history_has_a_limit_of_its_own)
 {
     static const struct {
         const struct dc_codec *codec;
@@ -114,7 +109,6 @@ static void history_has_a_limit_of_its_own(void **state)
     } rows[] = {{&dc_codec_zstd, pack_zstd_24}, {&dc_codec_xz, pack_xz_24}};
     char *text = calloc(1, LEN);
 
-    (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(rows); i++) {
         const struct dc_decode_options options = {
             .memory_bytes = 8 * DC_MIB, .history_bytes = 18 * DC_MIB, .threads = 1 + i % 2 * 3};
@@ -131,7 +125,7 @@ static void history_has_a_limit_of_its_own(void **state)
 }
 
 /* Blocks that do not fit into memory together are decoded one after another. */
-static void xz_works_with_little_memory(void **state)
+TEST(xz_works_with_little_memory)
 {
     static const uint64_t memory[] = {600 * DC_KIB, 2 * DC_MIB, 64 * DC_MIB};
     char *text = calloc(1, 20 * LEN);
@@ -139,7 +133,6 @@ static void xz_works_with_little_memory(void **state)
     struct dc_err err;
     size_t got = 0;
 
-    (void)state;
     t_pack_xz_blocks(&p, text, 20 * LEN);
     for (size_t i = 0; i < DC_LEN(memory) * 3; i++) {
         enum dc_err_kind kind =
@@ -164,7 +157,7 @@ lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options)
 }
 
 /* Blocks are decoded in parallel if a separate limit allows it. */
-static void xz_is_parallel_with_more_memory(void **state)
+TEST(xz_is_parallel_with_more_memory)
 {
     struct dc_decode_options options = {.memory_bytes = 8 * DC_MIB, .threads = 4};
     char *text = calloc(1, LEN);
@@ -172,7 +165,6 @@ static void xz_is_parallel_with_more_memory(void **state)
     struct dc_err err = {0};
     size_t got = 0;
 
-    (void)state;
     t_pack_xz_blocks(&p, text, LEN);
     assert_int_equal(unpack_ways(&dc_codec_xz, &p, &options, &got, &err), DC_OK);
     assert_in_range(several_blocks, 4 * DC_MIB, 8 * DC_MIB);
@@ -183,13 +175,12 @@ static void xz_is_parallel_with_more_memory(void **state)
     free(text);
 }
 
-static void xz_padding_must_be_a_multiple_of_four(void **state)
+TEST(xz_padding_must_be_a_multiple_of_four)
 {
     char *text = calloc(1, LEN);
     struct dc_err err;
     size_t got = 0;
 
-    (void)state;
     for (size_t pad = 0; pad <= 12; pad++) {
         struct t_packed p = {0};
 
@@ -209,7 +200,7 @@ static void xz_padding_must_be_a_multiple_of_four(void **state)
     free(text);
 }
 
-static void zstd_skips_skippable_frames(void **state)
+TEST(zstd_skips_skippable_frames)
 {
     static const char skippable[] = "\x5a\x2a\x4d\x18\5\0\0\0hello";
     char *text = calloc(1, LEN);
@@ -217,7 +208,6 @@ static void zstd_skips_skippable_frames(void **state)
     struct dc_err err;
     size_t got = 0;
 
-    (void)state;
     t_pack_add(&p, skippable, sizeof skippable - 1);
     assert_int_equal(unpack(&dc_codec_zstd, &p, 4 * DC_MIB, 1, &got, &err), DC_OK);
     assert_int_equal(got, 0);
@@ -231,17 +221,4 @@ static void zstd_skips_skippable_frames(void **state)
     assert_int_equal(unpack(&dc_codec_zstd, &p, 4 * DC_MIB, 1, &got, &err), DC_CORRUPT);
     free(p.data);
     free(text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(history_has_a_limit_of_its_own),
-        cmocka_unit_test(too_much_memory_is_refused_by_number),
-        cmocka_unit_test(xz_works_with_little_memory),
-        cmocka_unit_test(xz_is_parallel_with_more_memory),
-        cmocka_unit_test(xz_padding_must_be_a_multiple_of_four),
-        cmocka_unit_test(zstd_skips_skippable_frames),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/decode/test_deflate64.c - our own inflater, with input that pauses anywhere, is cut or is damaged. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/codec.h"
 #include "lib/pack.h"
+#include "lib/test.h"
 
 enum { BYTES = 6000, GZIP_HEAD = 10, GZIP_TAIL = 8 };
 
@@ -63,12 +58,11 @@ static enum dc_codec_status unpack(const uint8_t *in, size_t len, size_t fragmen
     return at;
 }
 
-static void any_fragment_size_decodes_the_same(void **state)
+TEST(any_fragment_size_decodes_the_same)
 {
     static const size_t sizes[] = {1, 7, 4096};
     size_t made = 0;
 
-    (void)state;
     for (size_t i = 0; i < 9; i++) {
         assert_int_equal(unpack(packed.data + GZIP_HEAD, packed.len - GZIP_HEAD - GZIP_TAIL,
                                 sizes[i / 3], sizes[i % 3], &made),
@@ -78,11 +72,10 @@ static void any_fragment_size_decodes_the_same(void **state)
     }
 }
 
-static void cut_data_does_not_end(void **state)
+TEST(cut_data_does_not_end)
 {
     size_t made = 0;
 
-    (void)state;
     for (size_t len = 0; len < packed.len - GZIP_HEAD - GZIP_TAIL; len++) {
         assert_int_equal(unpack(packed.data + GZIP_HEAD, len, len, BYTES, &made),
                          DC_CODEC_INSIDE);
@@ -94,12 +87,11 @@ static void cut_data_does_not_end(void **state)
  * Flips each bit of the tables, for the sanitizers. Damage that still decodes is left to the
  * zip's CRC.
  */
-static void damaged_tables_are_handled_safely(void **state)
+TEST(damaged_tables_are_handled_safely)
 {
     uint8_t *data = packed.data + GZIP_HEAD;
     size_t made = 0, failed = 0;
 
-    (void)state;
     for (size_t bit = 0; bit < 8 * (size_t)100; bit++) {
         data[bit / 8] ^= (uint8_t)(1u << bit % 8);
         failed += unpack(data, packed.len - GZIP_HEAD, 4096, 4096, &made) == DC_CODEC_FAIL;
@@ -110,11 +102,5 @@ static void damaged_tables_are_handled_safely(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_fragment_size_decodes_the_same),
-        cmocka_unit_test(cut_data_does_not_end),
-        cmocka_unit_test(damaged_tables_are_handled_safely),
-    };
-
-    return cmocka_run_group_tests(tests, pack_text, free_packed);
+    return t_run_tests(pack_text, free_packed);
 }

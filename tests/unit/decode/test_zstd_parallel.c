@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/decode/test_zstd_parallel.c - series of zstd frames decode alike with 1 and 16 threads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <string.h>
 
 #include <zstd.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/codec.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 #define FRAME_BYTES (512 * DC_KIB)
@@ -150,7 +147,7 @@ static int reset(void **state)
     return 0;
 }
 
-static void threads_start_if_processors_and_memory_allow_it(void **state)
+TEST_WITH(threads_start_if_processors_and_memory_allow_it, reset, NULL)
 {
     static const struct {
         const char *name;
@@ -164,7 +161,6 @@ static void threads_start_if_processors_and_memory_allow_it(void **state)
         {"two processors", UINT64_MAX, 2, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < 4; i++) /* More than all jobs hold at once. */
         add_backup_frames();
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -175,7 +171,7 @@ static void threads_start_if_processors_and_memory_allow_it(void **state)
     }
 }
 
-static void other_frames_are_streamed_wherever_the_input_is_cut(void **state)
+TEST_WITH(other_frames_are_streamed_wherever_the_input_is_cut, reset, NULL)
 {
     static const struct {
         const char *name;
@@ -208,9 +204,8 @@ static void other_frames_are_streamed_wherever_the_input_is_cut(void **state)
     }
 }
 
-static void decoding_resumes_at_every_frame(void **state)
+TEST_WITH(decoding_resumes_at_every_frame, reset, NULL)
 {
-    (void)state;
     add_backup_frames();
     for (size_t i = 1; i + 1 < n_frame_ends; i++) {
         const struct dc_stream_position start = {frame_ends[i], frame_ends[i].out + 7};
@@ -219,9 +214,8 @@ static void decoding_resumes_at_every_frame(void **state)
     }
 }
 
-static void truncated_input_is_corrupt(void **state)
+TEST_WITH(truncated_input_is_corrupt, reset, NULL)
 {
-    (void)state;
     for (size_t i = 0; i < 4; i++)
         add_frame(30, 4, true);
     const size_t whole = packed_len;
@@ -231,9 +225,8 @@ static void truncated_input_is_corrupt(void **state)
     }
 }
 
-static void damaged_input_fails_as_with_one_thread(void **state)
+TEST_WITH(damaged_input_fails_as_with_one_thread, reset, NULL)
 {
-    (void)state;
     for (size_t i = 0; i < 4; i++)
         add_frame(30, 4, true);
     for (size_t at = frame_ends[1].in; at < packed_len; at++) {
@@ -243,17 +236,4 @@ static void damaged_input_fails_as_with_one_thread(void **state)
             fail_msg("byte %zu", at);
         packed[at] ^= 0x02;
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(threads_start_if_processors_and_memory_allow_it, reset),
-        cmocka_unit_test_setup(other_frames_are_streamed_wherever_the_input_is_cut, reset),
-        cmocka_unit_test_setup(decoding_resumes_at_every_frame, reset),
-        cmocka_unit_test_setup(truncated_input_is_corrupt, reset),
-        cmocka_unit_test_setup(damaged_input_fails_as_with_one_thread, reset),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

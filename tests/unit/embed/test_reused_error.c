@@ -2,19 +2,14 @@
 /* unit/embed/test_reused_error.c - public functions accept a dc_err that holds an error. */
 #undef BUILDING_DECANT /* Use the headers as a vendor's program does. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/epoll.h>
-
-#include <cmocka.h>
 
 #include "decant/agent.h"
 #include "decant/decant.h"
 #include "decant/fill.h"
 #include "decant/loop.h"
+#include "lib/test.h"
 
 static bool calloc_fails, epoll_fails;
 static struct dc_err error;
@@ -58,7 +53,7 @@ static void ignore_probe(void *arg, const struct dc_source_info *info, const str
     (void)arg, (void)info, (void)err;
 }
 
-static void each_failure_replaces_the_earlier_error(void **state)
+TEST(each_failure_replaces_the_earlier_error)
 {
     const struct dc_agent_config config = {.confinement_required = true};
     const struct dc_fill_spec spec = {.id = "no-target"};
@@ -70,7 +65,6 @@ static void each_failure_replaces_the_earlier_error(void **state)
     struct dc_probe *probe;
     struct dc_fill *fill;
 
-    (void)state;
     assert_int_equal(dc_loop_new(&loop, used_error()), 0);
     assert_replaced(dc_init_for(DC_VERSION_OF(99, 0, 0), used_error()), DC_UNSUPPORTED);
     assert_replaced(dc_agent_start(&config, &agent, used_error()), DC_BAD_INPUT);
@@ -92,31 +86,19 @@ static void each_failure_replaces_the_earlier_error(void **state)
     dc_loop_free(loop);
 }
 
-static void running_the_loop_preserves_an_error(void **state)
+TEST(running_the_loop_preserves_an_error)
 {
     struct dc_loop *loop;
 
-    (void)state;
     assert_int_equal(dc_loop_new(&loop, used_error()), 0);
     assert_int_equal(dc_loop_step(loop, 0, used_error()), 0);
     assert_string_equal(error.msg, "stale");
     dc_loop_free(loop);
 }
 
-static void wrapping_a_cleared_error_reports_an_internal_error(void **state)
+TEST(wrapping_a_cleared_error_reports_an_internal_error)
 {
-    (void)state;
     dc_err_clear(used_error());
     assert_replaced(dc_wrap(&error, "start"), DC_INTERNAL);
     assert_string_equal(error.msg, "start: unknown error");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_failure_replaces_the_earlier_error),
-        cmocka_unit_test(running_the_loop_preserves_an_error),
-        cmocka_unit_test(wrapping_a_cleared_error_reports_an_internal_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

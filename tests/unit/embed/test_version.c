@@ -2,21 +2,16 @@
 /* unit/embed/test_version.c - which versions of the library can stand in for which. */
 #include "embed/version.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decant/agent.h"
 #include "decant/decant.h"
 #include "decant/fill.h"
+#include "lib/test.h"
 
-static void version_compatibility_follows_the_rules(void **state)
+TEST(version_compatibility_follows_the_rules)
 {
     static const struct {
         const char *name;
@@ -33,29 +28,26 @@ static void version_compatibility_follows_the_rules(void **state)
         {"the program gives no version", 0, DC_VERSION_OF(0, 1, 0), false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         if (dc_version_is_compatible(rows[i].built_for, rows[i].at_hand) != rows[i].fits)
             fail_msg("%s", rows[i].name);
     }
 }
 
-static void version_text_matches_the_version_number(void **state)
+TEST(version_text_matches_the_version_number)
 {
     char text[32];
 
-    (void)state;
     snprintf(text, sizeof text, "%u.%u.%u", dc_version_number() / 1000000,
              dc_version_number() / 1000 % 1000, dc_version_number() % 1000);
     assert_string_equal(dc_version(), text);
     assert_string_equal(dc_version(), DECANT_VERSION);
 }
 
-static void another_version_is_refused(void **state)
+TEST(another_version_is_refused)
 {
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_init_for(DC_VERSION_OF(12, 34, 56), &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "built for libdecant 12.34.56, but " DECANT_VERSION));
@@ -68,7 +60,7 @@ static void assert_refused(int rc, const struct dc_err *err, const char *name)
     assert_non_null(strstr(err->msg, name));
 }
 
-static void a_struct_of_another_size_is_refused(void **state)
+TEST(a_struct_of_another_size_is_refused)
 {
     const struct dc_agent_config config = {0};
     const struct dc_fill_spec spec = {0};
@@ -79,7 +71,6 @@ static void a_struct_of_another_size_is_refused(void **state)
     struct dc_probe *probe = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     for (int difference = -8; difference <= 8; difference += 16) {
         const size_t d = (size_t)difference, source = sizeof spec.source;
 
@@ -104,27 +95,14 @@ static void a_struct_of_another_size_is_refused(void **state)
     assert_true(!agent && !fill && !probe);
 }
 
-static void begin_and_end_go_in_pairs(void **state)
+TEST(begin_and_end_go_in_pairs)
 {
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_init(&err), 0);
     assert_int_equal(dc_init(&err), 0);
     dc_exit();
     dc_exit();
     assert_int_equal(dc_init(&err), 0);
     dc_exit();
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(version_compatibility_follows_the_rules),
-        cmocka_unit_test(version_text_matches_the_version_number),
-        cmocka_unit_test(another_version_is_refused),
-        cmocka_unit_test(a_struct_of_another_size_is_refused),
-        cmocka_unit_test(begin_and_end_go_in_pairs),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,10 +4,6 @@
  * range.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,14 +11,13 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
 #include "export/tree_file.h"
 #include "lib/dir_fixture.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 
 static char dir[FIXTURE_DIR];
@@ -151,11 +146,10 @@ static void check_packed(struct dc_exported_disk *e, enum dc_export_format forma
         fail_msg("%s: another disk of %zu bytes", tool, (size_t)e->disk.size);
 }
 
-static void every_format_contains_the_disk(void **state)
+TEST(every_format_contains_the_disk)
 {
     char command[512];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(shapes); i++) {
         const char *disk = path_of("disk.img"), *copy = path_of("copy");
         struct dc_exported_disk e;
@@ -193,7 +187,7 @@ static void every_format_contains_the_disk(void **state)
     }
 }
 
-static void any_range_matches_the_whole_file(void **state)
+TEST(any_range_matches_the_whole_file)
 {
     const struct shape *s = &shapes[3];
     struct dc_exported_disk e;
@@ -201,7 +195,6 @@ static void any_range_matches_the_whole_file(void **state)
     char digest[DC_DIGEST_TEXT];
     uint64_t seed = 1;
 
-    (void)state;
     make_disk(s, path_of("disk.img"));
     assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
     for (unsigned f = 0; f < DC_EXPORT_FORMATS; f++) {
@@ -231,7 +224,7 @@ static void any_range_matches_the_whole_file(void **state)
     dc_exported_close(&e);
 }
 
-static void compressing_again_gives_the_same_bytes(void **state)
+TEST(compressing_again_gives_the_same_bytes)
 {
     static const struct dc_packing *const packings[] = {&dc_packing_gzip, &dc_packing_zstd};
     enum { TIMES = 1000, LEN = 512 };
@@ -239,7 +232,6 @@ static void compressing_again_gives_the_same_bytes(void **state)
     struct dc_err err = {0};
     size_t n = 0, m;
 
-    (void)state;
     for (size_t p = 0; p < DC_LEN(packings); p++)
         for (int i = 0; i < TIMES; i++) {
             dc_autofree char *from = malloc(LEN);
@@ -259,14 +251,13 @@ static void compressing_again_gives_the_same_bytes(void **state)
 /* --- Directories, changes and cancellation --- */
 
 /* This also applies to a symbolic link that is named like a disk image. */
-static void directory_is_exported_as_a_tar_without_following_links(void **state)
+TEST(directory_is_exported_as_a_tar_without_following_links)
 {
     char copy[FIXTURE_DIR + 8], command[512], digest[DC_DIGEST_TEXT];
     struct dc_exported_disk e;
     struct dc_err err = {0};
     bool is_tree;
 
-    (void)state;
     (void)unlink(path_of("disk.img"));
     assert_int_equal(symlink("/etc/passwd", path_of("disk.img")), 0);
     if (dc_exported_open(dir, NULL, &watch, &e, &err) != 0)
@@ -284,7 +275,7 @@ static void directory_is_exported_as_a_tar_without_following_links(void **state)
 }
 
 /* Each file alone; nothing outside of the tree, and no link. */
-static void only_regular_files_inside_the_tree_are_served(void **state)
+TEST(only_regular_files_inside_the_tree_are_served)
 {
     static const char *const refused[] = {"link", "../copy",    "sub/../../x",  "none",  "fifo",
                                           "/etc", "lost+found", "lost+found/x", "file/x"};
@@ -293,7 +284,6 @@ static void only_regular_files_inside_the_tree_are_served(void **state)
     struct dc_err err = {0};
     char bytes[1024] = "";
 
-    (void)state;
     t_write_file(path_of("file"), "hello", 5);
     assert_int_equal(mkdir(path_of("<&>"), 0700), 0);
     assert_int_equal(mkdir(path_of("lost+found"), 0700), 0);
@@ -334,14 +324,40 @@ static bool is_disk(const char *volume, struct dc_volume_content *ret)
     return disk;
 }
 
-static void directory_is_a_disk_only_if_nothing_is_lost(void **state)
+static bool after_one(void *arg, struct dc_err *err)
+{
+    (void)err;
+    return ++*(int *)arg > 1;
+}
+
+TEST(digest_can_be_cancelled_and_changes_are_detected)
+{
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+    char digest[DC_DIGEST_TEXT];
+    int calls = 0;
+    const struct dc_export_cancel_hook one = {after_one, &calls};
+
+    make_disk(&shapes[4], path_of("disk.img"));
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &one, digest, &err), -1);
+    assert_int_equal(err.kind, DC_CANCELLED);
+    assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
+    dc_err_clear(&err);
+    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), 0);
+    assert_int_equal(truncate(path_of("disk.img"), DC_MIB), 0);
+    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    dc_exported_close(&e);
+}
+
+TEST(directory_is_a_disk_only_if_nothing_is_lost)
 {
     const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
     struct dc_volume_content content;
     struct dc_export_disk found;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(mkdir(volume, 0700), 0);
     dc_autoclose int fd = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(mkdirat(fd, "lost+found", 0700), 0);
@@ -370,34 +386,6 @@ static void directory_is_a_disk_only_if_nothing_is_lost(void **state)
     assert_string_equal(found.content.left_out, "files beside disk.img (1): \\xff\\x0a");
 }
 
-static bool after_one(void *arg, struct dc_err *err)
-{
-    (void)err;
-    return ++*(int *)arg > 1;
-}
-
-static void digest_can_be_cancelled_and_changes_are_detected(void **state)
-{
-    struct dc_exported_disk e;
-    struct dc_err err = {0};
-    char digest[DC_DIGEST_TEXT];
-    int calls = 0;
-    const struct dc_export_cancel_hook one = {after_one, &calls};
-
-    (void)state;
-    make_disk(&shapes[4], path_of("disk.img"));
-    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
-    assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &one, digest, &err), -1);
-    assert_int_equal(err.kind, DC_CANCELLED);
-    assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
-    dc_err_clear(&err);
-    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), 0);
-    assert_int_equal(truncate(path_of("disk.img"), DC_MIB), 0);
-    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), -1);
-    assert_int_equal(err.kind, DC_CHANGED);
-    dc_exported_close(&e);
-}
-
 static int begin(void **state)
 {
     (void)state;
@@ -414,17 +402,7 @@ static int end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_format_contains_the_disk),
-        cmocka_unit_test(any_range_matches_the_whole_file),
-        cmocka_unit_test(compressing_again_gives_the_same_bytes),
-        cmocka_unit_test(directory_is_exported_as_a_tar_without_following_links),
-        cmocka_unit_test(only_regular_files_inside_the_tree_are_served),
-        cmocka_unit_test(digest_can_be_cancelled_and_changes_are_detected),
-        cmocka_unit_test(directory_is_a_disk_only_if_nothing_is_lost),
-    };
-
     t_require_program("qemu-img");
     t_require_program("zstd");
-    return cmocka_run_group_tests(tests, begin, end);
+    return t_run_tests(begin, end);
 }

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/export/test_tar_block_boundaries.c - the blocks of a tree where there may be few of them; tests/cli/push-files has the usual case. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "export/compression.h"
 #include "export/disk.h"
 #include "export/tar_block_boundaries.h"
+#include "lib/test.h"
 
 enum { FILES = 12 };
 
@@ -34,7 +30,7 @@ static void check_pieces(const struct dc_tree_cuts *c, uint64_t size)
                         DC_PACKING_PIECE);
 }
 
-static void blocks_grow_to_fit(void **state)
+TEST(blocks_grow_to_fit)
 {
     static char content[700000];
     const struct dc_export_cancel_hook watch = {.stopped = never};
@@ -42,7 +38,6 @@ static void blocks_grow_to_fit(void **state)
     struct dc_export_disk tree;
     struct dc_err err = {0};
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     for (int i = 0; i < FILES; i++) {
         const size_t len = i % 3 == 0 ? 1 : sizeof content;
@@ -69,11 +64,4 @@ static void blocks_grow_to_fit(void **state)
         assert_int_equal(unlink(path), 0);
     }
     assert_int_equal(rmdir(dir), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(blocks_grow_to_fit)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

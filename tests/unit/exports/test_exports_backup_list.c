@@ -3,19 +3,14 @@
  * test_exports_backup_list.c - a schedule's backups: who owns them, which is next, and when one
  * is overdue.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/volume.h"
+#include "lib/test.h"
 #include "report_fixture.h"
 
 #define SNAPSHOT "db-20260131-020000"
@@ -50,7 +45,7 @@ static json_t *make_export(void)
 
 /* --- The child --- */
 
-static void an_owner_reference_alone_does_not_make_a_child_export(void **state)
+TEST(an_owner_reference_alone_does_not_make_a_child_export)
 {
     static const char *const forged[][3] = {
         {"metadata", "namespace", "'other'"},
@@ -66,7 +61,6 @@ static void an_owner_reference_alone_does_not_make_a_child_export(void **state)
     dc_autojson json_t *child = dc_ex_build_child_export(export, SNAPSHOT);
     dc_autojson json_t *unasked = dc_ex_build_child_export(export, "db-20990101-000000");
 
-    (void)state;
     set(older, "status", "backupDeadline", "null"); /* From a release without status.storing. */
     set(older, "status", "storing", "null");
     for (size_t i = 0; i < DC_LEN(forged); i++) {
@@ -83,19 +77,18 @@ static void an_owner_reference_alone_does_not_make_a_child_export(void **state)
     assert_false(dc_ex_is_child(older, child));
 }
 
-static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
+TEST(a_plain_export_is_no_child_of_an_encrypted_one)
 {
     dc_autojson json_t *export = make_export();
     dc_autojson json_t *plain = dc_ex_build_child_export(export, SNAPSHOT);
 
-    (void)state;
     set(export, "spec.destination", "encryption", "{'secretRef':'key'}");
     dc_autojson json_t *child = dc_ex_build_child_export(export, SNAPSHOT);
     assert_false(dc_ex_is_child(export, plain));
     assert_true(dc_ex_is_child(export, child));
 }
 
-static void backups_are_not_ordered_by_name(void **state)
+TEST(backups_are_not_ordered_by_name)
 {
     static const struct {
         const char *name;
@@ -122,7 +115,6 @@ static void backups_are_not_ordered_by_name(void **state)
          "[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-3'", "{}", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *list = parse(rows[i].last);
         dc_autojson json_t *snapshot = json_pack(
@@ -136,11 +128,10 @@ static void backups_are_not_ordered_by_name(void **state)
     }
 }
 
-static void all_objects_of_a_backup_are_listed(void **state)
+TEST(all_objects_of_a_backup_are_listed)
 {
     dc_autojson json_t *export = make_export();
 
-    (void)state;
     set(export, "status", "servers", "[{'volume':'a','generation':1},{'volume':'b'}]");
     dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
     dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
@@ -154,14 +145,13 @@ static void all_objects_of_a_backup_are_listed(void **state)
 
 /* --- Partial backups --- */
 
-static void a_partial_backup_is_no_success(void **state)
+TEST(a_partial_backup_is_no_success)
 {
     dc_autojson json_t *export = make_export();
     dc_autojson json_t *list =
         parse("[{'completionTime':'1970-01-02T00:00:00Z'},{'missingVolumes':['data'],'"
               "completionTime':'1970-01-04T00:00:00Z'}]");
 
-    (void)state;
     assert_int_equal(dc_ex_last_backup(export, list), DAY);
     /* The complete backup has left the list. */
     set(export, "status", "lastBackupTime", "'1970-01-03T00:00:00Z'");
@@ -169,7 +159,7 @@ static void a_partial_backup_is_no_success(void **state)
     assert_int_equal(dc_ex_last_backup(export, list), 2 * DAY);
 }
 
-static void a_partial_backup_lists_its_missing_volumes(void **state)
+TEST(a_partial_backup_lists_its_missing_volumes)
 {
     dc_autojson json_t *export = make_export();
     dc_autojson json_t *snapshot =
@@ -179,7 +169,6 @@ static void a_partial_backup_lists_its_missing_volumes(void **state)
     struct dc_ex_memory m = {0};
     struct dc_ex_volume volume = {.memory = &m, .name = "logs"};
 
-    (void)state;
     (void)report_push(export, snapshot, &volume, 1, 0);
     const json_t *push =
         report_push(export, NULL, &volume, 1, 0); /* A new controller continues. */
@@ -188,7 +177,7 @@ static void a_partial_backup_lists_its_missing_volumes(void **state)
 
 /* --- Health --- */
 
-static void the_backup_deadline_follows_the_schedule(void **state)
+TEST(the_backup_deadline_follows_the_schedule)
 {
     /* 1970-01-02 was a Friday. */
 #define FRIDAY "[{'startTime':'1970-01-02T02:00:00Z','completionTime':'1970-01-02T02:30:00Z'}]"
@@ -210,7 +199,6 @@ static void the_backup_deadline_follows_the_schedule(void **state)
     };
     dc_autojson json_t *export = make_export();
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *list = parse(rows[i].list);
         dc_autojson json_t *schedule = json_pack("{s{ss}}", "spec", "schedule", rows[i].cron);
@@ -224,19 +212,4 @@ static void the_backup_deadline_follows_the_schedule(void **state)
     assert_int_equal(dc_ex_known_deadline(export), 13 * HOUR);
     set(export, "status", "sourceUID", "'of one snapshot'");
     assert_false(dc_ex_expects_schedule(export));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_owner_reference_alone_does_not_make_a_child_export),
-        cmocka_unit_test(a_plain_export_is_no_child_of_an_encrypted_one),
-        cmocka_unit_test(backups_are_not_ordered_by_name),
-        cmocka_unit_test(all_objects_of_a_backup_are_listed),
-        cmocka_unit_test(a_partial_backup_is_no_success),
-        cmocka_unit_test(a_partial_backup_lists_its_missing_volumes),
-        cmocka_unit_test(the_backup_deadline_follows_the_schedule),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_bucket_status.c - what an export reports about the backups in its bucket. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -90,7 +91,7 @@ static void describe_status(struct scene *s)
 
 #define DRILLED BACKUP "suspect=true " BACKUP "drillTime=" AT(01)
 
-static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
+TEST(the_list_follows_the_bucket_but_keeps_newer_results)
 {
     static const struct scene_case rows[] = {
         {"no response from the agent", "", "unchanged"},
@@ -136,7 +137,6 @@ static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
          "adoptedFrom=y unchanged"},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), describe_status);
 }
 
@@ -179,7 +179,7 @@ static void describe_conditions(struct scene *s)
     assert_int_equal(json_array_size(s->out.events), 0);
 }
 
-static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state)
+TEST(backups_are_intact_and_held_only_if_the_bucket_shows_it)
 {
     static const struct scene_case rows[] = {
         {"healthy", "says=Intact", ""},
@@ -213,7 +213,6 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
          "HeldInBucket"},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), describe_conditions);
 }
 
@@ -224,7 +223,7 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
     "e.status.conditions=[{'type':'Unambiguous','reason':'HistorySplit','message':'x'}] "
 #define URL_DIFFERS "False/ImportURLDiffers ImportURLDiffers"
 
-static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **state)
+TEST(an_export_reports_that_a_lost_pvc_would_not_get_its_backup)
 {
     static const struct scene_case rows[] = {
         {"unambiguous", "says=Unambiguous", ""},
@@ -245,18 +244,16 @@ static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **st
          "i.spec.backup.name=a i.metadata.ownerReferences=[{'kind':'WorkloadRestore'}]", ""},
     };
 
-    (void)state;
     scene_check(EXPORT IMPORT, rows, DC_LEN(rows), describe_conditions);
 }
 
-static void the_longest_name_keeps_its_manifests(void **state)
+TEST(the_longest_name_keeps_its_manifests)
 {
     char name[DC_CHAIN_NAME + 1] = "";
     Decant__V1alpha1__Backup b = DECANT__V1ALPHA1__BACKUP__INIT, *backups[] = {&b};
     Decant__V1alpha1__SyncBackupsResponse answer =
         DECANT__V1ALPHA1__SYNC_BACKUPS_RESPONSE__INIT;
 
-    (void)state;
     b.name = memset(name, 'b', DC_CHAIN_NAME);
     b.manifests = dc_ex_cast_away_const("manifests.yaml");
     answer.backups = backups;
@@ -265,16 +262,4 @@ static void the_longest_name_keeps_its_manifests(void **state)
         dc_ex_build_backup_list(NULL, &(struct dc_ex_sync){.answer = &answer});
     assert_non_null(strstr(dc_json_text_or_empty(json_array_get(list, 0), "manifests"),
                            "b/manifests.yaml"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_list_follows_the_bucket_but_keeps_newer_results),
-        cmocka_unit_test(backups_are_intact_and_held_only_if_the_bucket_shows_it),
-        cmocka_unit_test(an_export_reports_that_a_lost_pvc_would_not_get_its_backup),
-        cmocka_unit_test(the_longest_name_keeps_its_manifests),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

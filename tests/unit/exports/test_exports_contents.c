@@ -5,6 +5,7 @@
 #include "decant/cleanup.h"
 #include "exports/export/manifests.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "recovery/contents.h"
 
 #define BACKUP                                                                            \
@@ -81,11 +82,4 @@ static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
      "rolling"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(the_contents_are_those_of_the_snapshot, BACKUP, list_contents),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_contents_are_those_of_the_snapshot, BACKUP, list_contents);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_drill_plan.c - when a restore test runs, and what it concludes about a backup. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -130,7 +131,7 @@ static void advance(struct scene *s)
     describe_drill(s, &d);
 }
 
-static void a_drill_starts_when_it_is_due(void **state)
+TEST(a_drill_starts_when_it_is_due)
 {
     static const struct scene_case rows[] = {
         {"the first drill", "timer=true says='into PVC drill-'",
@@ -184,14 +185,13 @@ static void a_drill_starts_when_it_is_due(void **state)
         {"a backup cannot copy its volumes", STARTED CHILD("CopyFailed"), "False/NotRestored"},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), advance);
 }
 
 #define MANUAL    "e.spec.drill.schedule='@manual' "
 #define REQUESTED "e.spec.drill.request=new "
 
-static void a_request_starts_one_drill(void **state)
+TEST(a_request_starts_one_drill)
 {
     static const struct scene_case rows[] = {
         {"no request", MANUAL, "False/NotRestored"},
@@ -212,7 +212,6 @@ static void a_request_starts_one_drill(void **state)
          "False/Restoring backup=b id=7 older=0 volume=0"},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), advance);
 }
 
@@ -221,7 +220,7 @@ static void a_request_starts_one_drill(void **state)
 #define TIMED_OUT "False/DrillFailed failures=1 retry=7801 b:tried DrillFailed"
 #define DAMAGED   "False/Damaged complete b:damaged BackupDamaged"
 
-static void only_a_restore_of_every_volume_is_a_success(void **state)
+TEST(only_a_restore_of_every_volume_is_a_success)
 {
     static const struct scene_case rows[] = {
         {"the volume is being populated", "", CONTINUES},
@@ -265,14 +264,13 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
          "now=4201 volume=hindered says=hindered " WAS_WAITING, TIMED_OUT},
     };
 
-    (void)state;
     scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
 }
 
 #define LIMITED "e.spec.drill.timeoutSeconds=21600 "
 #define STALLED "False/DrillFailed failures=1 retry=28801 b:tried DrillFailed"
 
-static void only_a_users_timeout_ends_a_drill_that_makes_progress(void **state)
+TEST(only_a_users_timeout_ends_a_drill_that_makes_progress)
 {
     static const struct scene_case rows[] = {
         {"at six hours without progress", "now=25200 timer=true", CONTINUES " wake=1000"},
@@ -296,11 +294,10 @@ static void only_a_users_timeout_ends_a_drill_that_makes_progress(void **state)
          LIMITED "now=25201 says='remove it' " DRILL "running.progressTime=" AT(02), STALLED},
     };
 
-    (void)state;
     scene_check(EXPORT RUNNING "e.spec.drill.timeoutSeconds=null", rows, DC_LEN(rows), advance);
 }
 
-static void a_drill_waits_for_backups_and_leftovers(void **state)
+TEST(a_drill_waits_for_backups_and_leftovers)
 {
     static const struct scene_case rows[] = {
         {"the PVC is missing", "volume=absent", CONTINUES " create"},
@@ -324,32 +321,16 @@ static void a_drill_waits_for_backups_and_leftovers(void **state)
          "False/DrillWaiting backup=b id=7 older=0 volume=0 failures=2 retry=5400"},
     };
 
-    (void)state;
     scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
 }
 
-static void a_drill_releases_its_references(void **state)
+TEST(a_drill_releases_its_references)
 {
     dc_autojson json_t *value = json_array();
     struct dc_ex_drill_memory m = {.id = 7, .volumes = json_incref(value)};
 
-    (void)state;
     dc_ex_drill_done(&(struct dc_ex_drill){.status = json_incref(value)});
     dc_ex_drill_memory_done(&m);
     assert_int_equal(value->refcount, 1);
     assert_int_equal(m.id, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_drill_starts_when_it_is_due),
-        cmocka_unit_test(a_request_starts_one_drill),
-        cmocka_unit_test(only_a_restore_of_every_volume_is_a_success),
-        cmocka_unit_test(only_a_users_timeout_ends_a_drill_that_makes_progress),
-        cmocka_unit_test(a_drill_waits_for_backups_and_leftovers),
-        cmocka_unit_test(a_drill_releases_its_references),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

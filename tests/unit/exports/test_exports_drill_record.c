@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_drill_record.c - which backups are trusted after a restore test. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdlib.h>
 
@@ -69,7 +70,7 @@ static void describe_list(struct scene *s)
     scene_add(s, !dc_ex_can_continue_chain(list), "new-chain");
 }
 
-static void damage_makes_its_whole_chain_suspect(void **state)
+TEST(damage_makes_its_whole_chain_suspect)
 {
     static const struct scene_case rows[] = {
         {"the last backup of the old chain is damaged", "damaged=b",
@@ -89,11 +90,10 @@ static void damage_makes_its_whole_chain_suspect(void **state)
         {"an unknown backup", "restored=z", "failure"},
     };
 
-    (void)state;
     scene_check(BACKUPS, rows, DC_LEN(rows), describe_list);
 }
 
-static void a_new_backup_is_no_better_than_its_base(void **state)
+TEST(a_new_backup_is_no_better_than_its_base)
 {
     static const struct scene_case rows[] = {
         {"healthy chains", "", ""},
@@ -111,7 +111,6 @@ static void a_new_backup_is_no_better_than_its_base(void **state)
          "d:drilled=1 d:damaged e:suspect new-chain"},
     };
 
-    (void)state;
     scene_check(BACKUPS, rows, DC_LEN(rows), describe_list);
 }
 
@@ -122,7 +121,7 @@ static void choose_backup(struct scene *s)
     scene_add(s, name, "%s", name);
 }
 
-static void suspect_backups_are_tested_first(void **state)
+TEST(suspect_backups_are_tested_first)
 {
     static const struct scene_case rows[] = {
         {"the oldest by default", "", "a"},
@@ -138,7 +137,6 @@ static void suspect_backups_are_tested_first(void **state)
         {"acknowledged damage is skipped", "l.0.damage=x " ACKNOWLEDGED "['a']", "b"},
     };
 
-    (void)state;
     scene_check(BACKUPS, rows, DC_LEN(rows), choose_backup);
 }
 
@@ -149,7 +147,7 @@ static void find_awaiting(struct scene *s)
     scene_add(s, entry, "%s", dc_json_str(entry, "name"));
 }
 
-static void only_a_drill_that_releases_a_backup_is_awaited(void **state)
+TEST(only_a_drill_that_releases_a_backup_is_awaited)
 {
     static const struct scene_case rows[] = {
         {"the latest can replace it", "", "b"},
@@ -162,7 +160,6 @@ static void only_a_drill_that_releases_a_backup_is_awaited(void **state)
         {"both are degraded", "l.4.losses=['x'] l.1.losses=['x']", "b"},
     };
 
-    (void)state;
     scene_check(BACKUPS "l.1.lastVerified=true", rows, DC_LEN(rows), find_awaiting);
 }
 
@@ -171,7 +168,7 @@ static void judge_item(struct scene *s)
     scene_add(s, dc_ex_is_acknowledged(s->objects, dc_json_at(s->objects, "b")), "yes");
 }
 
-static void only_listed_damage_is_acknowledged(void **state)
+TEST(only_listed_damage_is_acknowledged)
 {
     static const struct scene_case rows[] = {
         {"a listed name", "b=a", "yes"},
@@ -186,19 +183,5 @@ static void only_listed_damage_is_acknowledged(void **state)
         {"another missing key", "b.key=z b.access=KeyMissing", ""},
     };
 
-    (void)state;
     scene_check(ACKNOWLEDGED "['a']", rows, DC_LEN(rows), judge_item);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(damage_makes_its_whole_chain_suspect),
-        cmocka_unit_test(a_new_backup_is_no_better_than_its_base),
-        cmocka_unit_test(suspect_backups_are_tested_first),
-        cmocka_unit_test(only_a_drill_that_releases_a_backup_is_awaited),
-        cmocka_unit_test(only_listed_damage_is_acknowledged),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_drill_result.c - when a restore test has succeeded, and what it may delete. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "exports/backups/drill_volume.h"
 
@@ -42,7 +43,7 @@ static void describe_result(struct scene *s)
     scene_add(s, result.progress_s != 0, "at %d", (int)result.progress_s);
 }
 
-static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
+TEST(only_a_pvc_populated_from_the_backup_is_a_success)
 {
     static const struct scene_case rows[] = {
         {"a populated PVC", "", "restored"},
@@ -65,11 +66,10 @@ static void only_a_pvc_populated_from_the_backup_is_a_success(void **state)
         {"its source has another name", "pvc.spec.dataSourceRef.name=other", TAMPERED},
     };
 
-    (void)state;
     scene_check(DRILL, rows, DC_LEN(rows), describe_result);
 }
 
-static void only_an_error_in_the_backup_is_damage(void **state)
+TEST(only_an_error_in_the_backup_is_damage)
 {
     static const struct scene_case rows[] = {
         {"the Population is running", "", "running (state)"},
@@ -96,7 +96,6 @@ static void only_an_error_in_the_backup_is_damage(void **state)
          "hindered (state)"},
     };
 
-    (void)state;
     scene_check(DRILL PENDING, rows, DC_LEN(rows), describe_result);
 }
 
@@ -111,7 +110,7 @@ static void describe_leftovers(struct scene *s)
     scene_add(s, leftovers.why[0], "report");
 }
 
-static void cleanup_deletes_no_foreign_data(void **state)
+TEST(cleanup_deletes_no_foreign_data)
 {
     static const struct scene_case rows[] = {
         {"leftovers of an earlier drill", "", "delete wait"},
@@ -127,17 +126,5 @@ static void cleanup_deletes_no_foreign_data(void **state)
          "pv.metadata=null pvc.metadata.ownerReferences=null", "delete wait"},
     };
 
-    (void)state;
     scene_check(DRILL, rows, DC_LEN(rows), describe_leftovers);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_pvc_populated_from_the_backup_is_a_success),
-        cmocka_unit_test(only_an_error_in_the_backup_is_damage),
-        cmocka_unit_test(cleanup_deletes_no_foreign_data),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

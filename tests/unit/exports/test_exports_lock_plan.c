@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_lock_plan.c - whose object lock is extended next, and when it counts as extended. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdio.h>
 
@@ -39,7 +40,7 @@ static void advance(struct scene *s)
     scene_add(s, !r.problem[0] && r.failure.count == 0, "healthy");
 }
 
-static void a_base_is_locked_before_its_dependants(void **state)
+TEST(a_base_is_locked_before_its_dependants)
 {
     static const struct scene_case rows[] = {
         {"the base comes first", "", "a until 7"},
@@ -59,15 +60,5 @@ static void a_base_is_locked_before_its_dependants(void **state)
          "b until 7 a=7"},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), advance);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_base_is_locked_before_its_dependants),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

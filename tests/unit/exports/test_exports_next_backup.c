@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_next_backup.c - what a scheduled export stores next, and when it counts as stored. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "exports/backups/backup_list.h"
 
@@ -19,7 +20,7 @@ static void describe_export(struct scene *s)
     scene_add(s, true, "%zu", dc_ex_list_limit(export));
 }
 
-static void only_an_export_of_a_schedule_has_retention(void **state)
+TEST(only_an_export_of_a_schedule_has_retention)
 {
     static const struct scene_case rows[] = {
         {"a scheduled export whose schedule is gone", "db=null", "follows expects 100"},
@@ -35,7 +36,6 @@ static void only_an_export_of_a_schedule_has_retention(void **state)
          NEW "e.spec.destination.s3.objectLock.duration=1h", "follows 1100"},
     };
 
-    (void)state;
     scene_check(EXPORT "db.kind=WorkloadSnapshot db.spec.schedule=@daily", rows, DC_LEN(rows),
                 describe_export);
 }
@@ -67,7 +67,7 @@ static void describe_base(struct scene *s)
                                                                      "," CHANGES "," CHANGES   \
                                                                      "," CHANGES "] "
 
-static void only_a_short_and_trusted_chain_is_continued(void **state)
+TEST(only_a_short_and_trusted_chain_is_continued)
 {
     static const struct scene_case rows[] = {
         {"a short chain", "", DAY(4)},
@@ -94,7 +94,6 @@ static void only_a_short_and_trusted_chain_is_continued(void **state)
          DAY(4)},
     };
 
-    (void)state;
     scene_check(EXPORT CHAIN, rows, DC_LEN(rows), describe_base);
 }
 
@@ -131,7 +130,7 @@ static void describe_child(struct scene *s)
 #define LISTED "e.status.snapshots=[{'name':'" DAY(5) "'}] "
 #define OWNED  "e.status.storing=null c.metadata.ownerReferences=[{'uid':'e'}] "
 
-static void only_the_exports_own_child_adds_a_backup(void **state)
+TEST(only_the_exports_own_child_adds_a_backup)
 {
     static const struct scene_case rows[] = {
         {"a running child", "", "present of:e"},
@@ -163,15 +162,13 @@ static void only_the_exports_own_child_adds_a_backup(void **state)
          "present of:e"},
     };
 
-    (void)state;
     scene_check(EXPORT CHILD, rows, DC_LEN(rows), describe_child);
 }
 
-static void a_full_list_keeps_its_first_held_backups(void **state)
+TEST(a_full_list_keeps_its_first_held_backups)
 {
     dc_autojson json_t *list = json_array();
 
-    (void)state;
     for (int i = 0; i < DC_EX_LISTED_MAX + 2; i++)
         assert_int_equal(json_array_append_new(list, json_pack("{si ss*}", "i", i, "hold",
                                                                i > 0 ? "Marked" : NULL)),
@@ -196,7 +193,7 @@ static void describe_deadline(struct scene *s)
     "e.status.snapshots." #i "." #field "Time=1970-01-01T" #hour ":00:00Z "
 #define DAILY "db.spec.schedule=@daily " TIME(0, completion, 10) TIME(1, completion, 20)
 
-static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
+TEST(the_deadline_allows_for_the_slowest_recent_backup)
 {
     static const struct scene_case rows[] = {
         {"no durations are known", "", "30"},
@@ -215,7 +212,6 @@ static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
          "e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},
     };
 
-    (void)state;
     scene_check(EXPORT DAILY, rows, DC_LEN(rows), describe_deadline);
 }
 
@@ -229,7 +225,7 @@ static void compare_snapshot(struct scene *s)
 
 #define CREATED(hour) "a.metadata.creationTimestamp=1970-01-01T" #hour ":00:00Z "
 
-static void a_snapshot_without_a_number_is_stored_once(void **state)
+TEST(a_snapshot_without_a_number_is_stored_once)
 {
     static const struct scene_case rows[] = {
         {"created when the last backup completed", CREATED(20), ""},
@@ -237,21 +233,6 @@ static void a_snapshot_without_a_number_is_stored_once(void **state)
         {"listed already", CREATED(21) "e.status.snapshots.0.name=a", ""},
     };
 
-    (void)state;
     scene_check(EXPORT DAILY "a.kind=WorkloadSnapshot e.status.snapshots.1.name=b", rows,
                 DC_LEN(rows), compare_snapshot);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_export_of_a_schedule_has_retention),
-        cmocka_unit_test(only_a_short_and_trusted_chain_is_continued),
-        cmocka_unit_test(only_the_exports_own_child_adds_a_backup),
-        cmocka_unit_test(a_full_list_keeps_its_first_held_backups),
-        cmocka_unit_test(the_deadline_allows_for_the_slowest_recent_backup),
-        cmocka_unit_test(a_snapshot_without_a_number_is_stored_once),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

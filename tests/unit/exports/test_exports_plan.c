@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_plan.c - what an export waits for, when it is served, and how it ends. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "exports/export/download.h"
 #include "exports/export/push.h"
+#include "lib/test.h"
 
 struct world {
     struct dc_ex_observed volume;
@@ -87,11 +82,10 @@ static void check(const char *what, const struct world *o, const struct expected
 
 #define CHECK(o, ...) check(#o ": " #__VA_ARGS__, &(o), &(struct expected){__VA_ARGS__})
 
-static void an_export_starts_on_a_chosen_node(void **state)
+TEST(an_export_starts_on_a_chosen_node)
 {
     struct world o = fresh();
 
-    (void)state;
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
     o.volume.generation = 4; /* it was served before */
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 5, false);
@@ -103,11 +97,10 @@ static void an_export_starts_on_a_chosen_node(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "DeviceError", "", 4, false);
 }
 
-static void an_export_waits_with_a_reason_until_it_can_start(void **state)
+TEST(an_export_waits_with_a_reason_until_it_can_start)
 {
     struct world o = fresh();
 
-    (void)state;
     o.serving.token = DC_EX_TOKEN_UNREAD;
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_PENDING, "Starting", "", 0, true);
     o.serving.token = DC_EX_TOKEN_MISSING;
@@ -130,11 +123,10 @@ static void an_export_waits_with_a_reason_until_it_can_start(void **state)
 }
 
 /* The temporary PVC is then exported like any other. */
-static void a_snapshot_is_first_restored_into_a_temporary_pvc(void **state)
+TEST(a_snapshot_is_first_restored_into_a_temporary_pvc)
 {
     struct world o = fresh();
 
-    (void)state;
     o.volume.snapshot = "before";
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
     o.volume.bound = false;
@@ -155,11 +147,10 @@ static void a_snapshot_is_first_restored_into_a_temporary_pvc(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 0, false);
 }
 
-static void a_push_needs_no_token_and_ends_when_stored(void **state)
+TEST(a_push_needs_no_token_and_ends_when_stored)
 {
     struct world o = fresh();
 
-    (void)state;
     o.pushes = true;
     o.serving.url = NULL;
     o.serving.token = DC_EX_TOKEN_UNREAD;
@@ -185,11 +176,10 @@ static void a_push_needs_no_token_and_ends_when_stored(void **state)
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
-static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **state)
+TEST(the_volumes_of_a_workload_finish_together_with_the_manifests)
 {
     struct world o = served();
 
-    (void)state;
     o.pushes = o.pushing.has_credentials = o.pushing.is_workload = true;
     o.volume.verifies = true;
     CHECK(o, DC_EX_START, DC_EX_RUNNING, "Verifying", "node-1", 3, false);
@@ -213,11 +203,10 @@ static void the_volumes_of_a_workload_finish_together_with_the_manifests(void **
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
-static void nothing_is_written_before_the_prefix_is_reserved(void **state)
+TEST(nothing_is_written_before_the_prefix_is_reserved)
 {
     struct world o = served();
 
-    (void)state;
     o.pushes = o.pushing.has_credentials = o.pushing.is_workload = o.pushing.needs_directory =
         true;
     CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
@@ -240,11 +229,10 @@ static void nothing_is_written_before_the_prefix_is_reserved(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "CopyStalled", "", 3, false);
 }
 
-static void a_running_export_continues_after_a_controller_restart(void **state)
+TEST(a_running_export_continues_after_a_controller_restart)
 {
     struct world o = served();
 
-    (void)state;
     CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-1", 3, false);
     o.volume.asked_s = o.volume.now_s - 9;
     CHECK(o, DC_EX_NO_ACTION, DC_EX_READY, "Ready", "node-1", 3, false);
@@ -263,11 +251,10 @@ static void a_running_export_continues_after_a_controller_restart(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
-static void the_agent_releases_the_volume_before_its_node_is_forgotten(void **state)
+TEST(the_agent_releases_the_volume_before_its_node_is_forgotten)
 {
     struct world o = served();
 
-    (void)state;
     o.volume.outdated = true;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o.volume.outdated = false;
@@ -295,11 +282,10 @@ static struct world by_worker(struct world o, enum dc_worker_state state, int64_
     return o;
 }
 
-static void a_worker_pod_is_started_for_a_driver_without_direct_mode(void **state)
+TEST(a_worker_pod_is_started_for_a_driver_without_direct_mode)
 {
     struct world o = by_worker(fresh(), DC_WORKER_NONE, 0);
 
-    (void)state;
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "", 0, false);
     o.volume.failure = "WorkerRefused";
     o.volume.failure_text = "a quota";
@@ -319,11 +305,10 @@ static void a_worker_pod_is_started_for_a_driver_without_direct_mode(void **stat
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 1, false);
 }
 
-static void a_worker_pod_is_replaced_if_the_pvc_may_have_changed(void **state)
+TEST(a_worker_pod_is_replaced_if_the_pvc_may_have_changed)
 {
     struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
-    (void)state;
     CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-3", 3, false);
     o.volume.outdated = true;
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
@@ -335,11 +320,10 @@ static void a_worker_pod_is_replaced_if_the_pvc_may_have_changed(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
-static void a_worker_pod_is_removed_when_it_is_not_needed(void **state)
+TEST(a_worker_pod_is_removed_when_it_is_not_needed)
 {
     struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
-    (void)state;
     o.volume.worker.stale = true;
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_PENDING, "Starting", "", 3, false);
     o.volume.worker.stale = false;
@@ -352,11 +336,10 @@ static void a_worker_pod_is_removed_when_it_is_not_needed(void **state)
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_TERMINATED, "Expired", "", 3, false);
 }
 
-static void an_export_stops_when_it_expires(void **state)
+TEST(an_export_stops_when_it_expires)
 {
     struct world o = served();
 
-    (void)state;
     o.volume.now_s = o.serving.expires_s;
     CHECK(o, DC_EX_STOP, DC_EX_TERMINATED, "Expired", "node-1", 3, false);
     o.volume.served = DC_EX_STOPPED;
@@ -366,24 +349,4 @@ static void an_export_stops_when_it_expires(void **state)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 3, false);
     o.volume.now_s++;
     CHECK(o, DC_EX_DELETE, DC_EX_TERMINATED, "Expired", "", 3, false);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_export_starts_on_a_chosen_node),
-        cmocka_unit_test(an_export_waits_with_a_reason_until_it_can_start),
-        cmocka_unit_test(a_snapshot_is_first_restored_into_a_temporary_pvc),
-        cmocka_unit_test(a_push_needs_no_token_and_ends_when_stored),
-        cmocka_unit_test(the_volumes_of_a_workload_finish_together_with_the_manifests),
-        cmocka_unit_test(nothing_is_written_before_the_prefix_is_reserved),
-        cmocka_unit_test(a_running_export_continues_after_a_controller_restart),
-        cmocka_unit_test(the_agent_releases_the_volume_before_its_node_is_forgotten),
-        cmocka_unit_test(an_export_stops_when_it_expires),
-        cmocka_unit_test(a_worker_pod_is_started_for_a_driver_without_direct_mode),
-        cmocka_unit_test(a_worker_pod_is_replaced_if_the_pvc_may_have_changed),
-        cmocka_unit_test(a_worker_pod_is_removed_when_it_is_not_needed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_push_plan.c - when a backup counts as stored, and when its copy may go. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -83,7 +84,7 @@ static void plan_push(struct scene *s)
     scene_add(s, v.observed.stored_s > 1, "earlier");
 }
 
-static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
+TEST(an_upload_needs_an_unused_pvc_and_a_reserved_prefix)
 {
     static const struct scene_case rows[] = {
         {"uploading", "", "running Pushing"},
@@ -108,11 +109,10 @@ static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
          "pending FolderTaken stop"},
     };
 
-    (void)state;
     scene_check(UPLOADING, rows, DC_LEN(rows), plan_push);
 }
 
-static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
+TEST(success_needs_an_undisturbed_upload_and_the_manifests)
 {
     static const struct scene_case rows[] = {
         {"uploaded and released", UPLOADED, "SUCCEEDED Pushed"},
@@ -144,11 +144,10 @@ static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
          "SUCCEEDED Pushed partial"},
     };
 
-    (void)state;
     scene_check(UPLOADING, rows, DC_LEN(rows), plan_push);
 }
 
-static void a_temporary_pvc_is_deleted_after_its_last_reader(void **state)
+TEST(a_temporary_pvc_is_deleted_after_its_last_reader)
 {
     static const struct scene_case rows[] = {
         {"no reader is left", "copy=true", "SUCCEEDED Pushed delete-copy"},
@@ -158,7 +157,6 @@ static void a_temporary_pvc_is_deleted_after_its_last_reader(void **state)
         {"the export has expired", "copy=true expired=true", "SUCCEEDED Pushed delete-export"},
     };
 
-    (void)state;
     scene_check(UPLOADED, rows, DC_LEN(rows), plan_push);
 }
 
@@ -185,7 +183,7 @@ static void observe_copy(struct scene *s)
     dc_ex_memories_done(&memories);
 }
 
-static void only_a_pvc_that_the_export_populated_is_its_own(void **state)
+TEST(only_a_pvc_that_the_export_populated_is_its_own)
 {
     static const struct scene_case rows[] = {
         {"its own copy", "", "bound has_own_copy"},
@@ -201,18 +199,5 @@ static void only_a_pvc_that_the_export_populated_is_its_own(void **state)
         {"a deleted PVC", "c" DELETING, ""},
     };
 
-    (void)state;
     scene_check(COPY, rows, DC_LEN(rows), observe_copy);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_upload_needs_an_unused_pvc_and_a_reserved_prefix),
-        cmocka_unit_test(success_needs_an_undisturbed_upload_and_the_manifests),
-        cmocka_unit_test(a_temporary_pvc_is_deleted_after_its_last_reader),
-        cmocka_unit_test(only_a_pvc_that_the_export_populated_is_its_own),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_reader_plan.c - when a volume is readable, and when its reader is removed. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -143,7 +144,7 @@ static void plan(struct scene *s)
     assert_int_equal(p.phase, DC_EX_READY);
 }
 
-static void only_an_unused_bound_pvc_is_read(void **state)
+TEST(only_an_unused_bound_pvc_is_read)
 {
     static const struct scene_case rows[] = {
         {"a missing PVC", "missing=true unbound=true", "node=a stop SourceNotFound"},
@@ -170,11 +171,10 @@ static void only_an_unused_bound_pvc_is_read(void **state)
          "node=none delete-copy Copying"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), plan);
 }
 
-static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
+TEST(a_volume_is_readable_only_after_its_agent_confirms)
 {
     static const struct scene_case rows[] = {
         {"confirmed recently", "", "node=a READABLE wake=105"},
@@ -198,11 +198,10 @@ static void a_volume_is_readable_only_after_its_agent_confirms(void **state)
          "node=b generation=2 start"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), plan);
 }
 
-static void workers_belong_to_one_generation(void **state)
+TEST(workers_belong_to_one_generation)
 {
     static const struct scene_case rows[] = {
         {"a running worker", "", "node=w READABLE wake=105"},
@@ -228,11 +227,10 @@ static void workers_belong_to_one_generation(void **state)
          "node=w generation=2 start"},
     };
 
-    (void)state;
     scene_check(BASE "worker=true w.generation=1", rows, DC_LEN(rows), plan);
 }
 
-static void a_generation_has_one_reader_pod(void **state)
+TEST(a_generation_has_one_reader_pod)
 {
     static const struct scene_case rows[] = {
         {"both pods run", "", "node=w READABLE wake=105"},
@@ -261,11 +259,10 @@ static void a_generation_has_one_reader_pod(void **state)
          "node=none replace-pod"},
     };
 
-    (void)state;
     scene_check(BASE "worker=true reader=true w.generation=1", rows, DC_LEN(rows), plan);
 }
 
-static void exports_are_released_before_they_are_deleted(void **state)
+TEST(exports_are_released_before_they_are_deleted)
 {
     static const struct scene_case rows[] = {
         {"an agent has the volume", "", "node=a stop wake=100"},
@@ -276,11 +273,10 @@ static void exports_are_released_before_they_are_deleted(void **state)
         {"a worker remains", "worker=true w.remains=true", "node=none remove-worker wake=100"},
     };
 
-    (void)state;
     scene_check(BASE "expires=100", rows, DC_LEN(rows), plan);
 }
 
-static void agents_read_attached_volumes_only_under_a_lock(void **state)
+TEST(agents_read_attached_volumes_only_under_a_lock)
 {
     static const struct scene_case rows[] = {
         {"no lock yet", "lock=none node=null choice=b",
@@ -305,20 +301,5 @@ static void agents_read_attached_volumes_only_under_a_lock(void **state)
          "node=b generation=2 Starting wake=130"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), plan);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_unused_bound_pvc_is_read),
-        cmocka_unit_test(a_volume_is_readable_only_after_its_agent_confirms),
-        cmocka_unit_test(agents_read_attached_volumes_only_under_a_lock),
-        cmocka_unit_test(workers_belong_to_one_generation),
-        cmocka_unit_test(a_generation_has_one_reader_pod),
-        cmocka_unit_test(exports_are_released_before_they_are_deleted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_reader_validity.c - which PVCs an export may read, and what it may remove. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "exports/reader/validity.h"
 #include "runtime/process/runtime.h"
@@ -26,7 +27,7 @@ static void judge_claim(struct scene *s)
     SCENE_FLAG(s, v.observed, is_broken_view);
 }
 
-static void only_a_populated_copy_is_ours(void **state)
+TEST(only_a_populated_copy_is_ours)
 {
     static const struct scene_case rows[] = {
         {"its own copy", "", "exists bound has_own_copy"},
@@ -52,7 +53,6 @@ static void only_a_populated_copy_is_ours(void **state)
          "exists bound has_own_copy"},
     };
 
-    (void)state;
     scene_check(
         "e.kind=VolumeExport e.spec.source.kind=VolumeSnapshot "
         "pvc.kind=PersistentVolumeClaim pvc.status.phase=Bound pvc#" DC_LABEL_TEMPORARY "=yes "
@@ -79,7 +79,7 @@ static void judge_worker(struct scene *s)
     scene_add(s, dc_ex_is_worker_stale(s->view, &v), "stale");
 }
 
-static void workers_never_serve_old_data(void **state)
+TEST(workers_never_serve_old_data)
 {
     static const struct scene_case rows[] = {
         {"a current worker", "", ""},
@@ -102,7 +102,6 @@ static void workers_never_serve_old_data(void **state)
         {"a clone on a lost node", CLONE ON_LOST_NODE, "stale"},
     };
 
-    (void)state;
     scene_check("pv.kind=PersistentVolume pod.kind=Pod pvc.kind=PersistentVolumeClaim "
                 "pvc.metadata.creationTimestamp=1970-01-01T00:00:10Z now=310 "
                 "second.kind=PersistentVolume second@" DC_ANNOTATION_SECOND_VOLUME_OF "=pv",
@@ -117,7 +116,7 @@ static void find_owner(struct scene *s)
         scene_add(s, true, "%s", uid);
 }
 
-static void labels_count_only_in_our_namespace(void **state)
+TEST(labels_count_only_in_our_namespace)
 {
     static const struct scene_case rows[] = {
         {"a cluster-scoped object", "", "e"},
@@ -127,7 +126,6 @@ static void labels_count_only_in_our_namespace(void **state)
         {"a PV of another installation", "x.spec.claimRef.namespace=other-installation", ""},
     };
 
-    (void)state;
     scene_check("x#" DC_LABEL_EXPORT_UID "=e", rows, DC_LEN(rows), find_owner);
 }
 
@@ -139,7 +137,7 @@ static void list_wanted_jobs(struct scene *s)
         scene_add(s, dc_ex_is_job_wanted(s->view, "a", ids[i]), "%s", ids[i]);
 }
 
-static void only_jobs_that_the_status_lists_are_wanted(void **state)
+TEST(only_jobs_that_the_status_lists_are_wanted)
 {
     static const struct scene_case rows[] = {
         {"two volumes on this node", "", "e e.1"},
@@ -150,19 +148,6 @@ static void only_jobs_that_the_status_lists_are_wanted(void **state)
         {"a deleted export", "e" DELETING, ""},
     };
 
-    (void)state;
     scene_check("e.kind=VolumeExport e.status.servers=[{'node':'a'},{'node':'a'}]", rows,
                 DC_LEN(rows), list_wanted_jobs);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_populated_copy_is_ours),
-        cmocka_unit_test(workers_never_serve_old_data),
-        cmocka_unit_test(labels_count_only_in_our_namespace),
-        cmocka_unit_test(only_jobs_that_the_status_lists_are_wanted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

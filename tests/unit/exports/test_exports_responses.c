@@ -5,6 +5,7 @@
  * it, the call was not sent.
  */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -280,20 +281,12 @@ static const struct scene_case an_object_is_included_or_its_omission_is_reported
     "'readyToUse':true,'volumes':[{'claimName':'data','volumeSnapshotName':'v'}]} "
 // clang-format on
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_lock_is_extended_only_if_the_agent_confirms_it, EXPORT, renew_lock),
-        SCENE_TABLE(a_failed_listing_is_not_an_empty_bucket, EXPORT, sync_bucket),
-        SCENE_TABLE(only_the_backup_itself_can_fail_a_test_restore, EXPORT MANIFESTS,
-                    load_backup),
-        SCENE_TABLE(a_lack_of_memory_is_not_an_invalid_schedule, EXPORT, schedule_test_restore),
-        SCENE_TABLE(existing_manifests_count_only_with_our_checksums, EXPORT MANIFESTS,
-                    accept_manifests),
-        SCENE_TABLE(a_backup_is_complete_only_with_its_manifests, EXPORT, finish_backup),
-        SCENE_TABLE(an_object_is_included_or_its_omission_is_reported, EXPORT WANTS_SECRET,
-                    gather_object),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_lock_is_extended_only_if_the_agent_confirms_it, EXPORT, renew_lock);
+SCENE_TEST(a_failed_listing_is_not_an_empty_bucket, EXPORT, sync_bucket);
+SCENE_TEST(only_the_backup_itself_can_fail_a_test_restore, EXPORT MANIFESTS, load_backup);
+SCENE_TEST(a_lack_of_memory_is_not_an_invalid_schedule, EXPORT, schedule_test_restore);
+SCENE_TEST(existing_manifests_count_only_with_our_checksums, EXPORT MANIFESTS,
+           accept_manifests);
+SCENE_TEST(a_backup_is_complete_only_with_its_manifests, EXPORT, finish_backup);
+SCENE_TEST(an_object_is_included_or_its_omission_is_reported, EXPORT WANTS_SECRET,
+           gather_object);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_retention_wait.c - when stricter retention rules may delete backups. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -106,6 +107,8 @@ static const struct scene_case only_stricter_rules_wait[] = {
      "keep=0@0 until=86400 a DeletionPending"},
 };
 
+SCENE_TEST(only_stricter_rules_wait, EXPORT, follow_once);
+
 static const struct scene_case the_report_has_what_no_rule_keeps[] = {
     {"a base goes with its chain", C "changesSince=b", ANNOUNCES("a b")},
     {"a hold", A "hold=Marked", ANNOUNCES("b")},
@@ -124,6 +127,8 @@ static const struct scene_case the_report_has_what_no_rule_keeps[] = {
     {"an unknown zone", "e.spec.retention.monthly=1 e.status.timeZone=Nowhere",
      ANNOUNCES("a b")},
 };
+
+SCENE_TEST(the_report_has_what_no_rule_keeps, EXPORT KEEP(1), follow_once);
 
 /* Stores the status that announces a deletion, confirms it if asked to, and applies `then`. */
 static void follow_twice(struct scene *s)
@@ -170,13 +175,4 @@ static const struct scene_case the_wait_ends_after_a_day_or_a_confirmation[] = {
      "keep=3@6 until=86400 a DeletionPending"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_stricter_rules_wait, EXPORT, follow_once),
-        SCENE_TABLE(the_report_has_what_no_rule_keeps, EXPORT KEEP(1), follow_once),
-        SCENE_TABLE(the_wait_ends_after_a_day_or_a_confirmation, EXPORT KEEP(2), follow_twice),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_wait_ends_after_a_day_or_a_confirmation, EXPORT KEEP(2), follow_twice);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_route.c - how a new attempt reads its volume. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "exports/reader/route.h"
 
@@ -27,7 +28,7 @@ static void choose(struct scene *s)
     scene_add(s, true, "%s", dc_ex_route_name(dc_ex_choose_route(&facts)));
 }
 
-static void a_reader_pod_is_used_where_nothing_cheaper_works(void **state)
+TEST(a_reader_pod_is_used_where_nothing_cheaper_works)
 {
     static const struct scene_case rows[] = {
         {"nothing else is permitted", "", "ReaderPod"},
@@ -55,15 +56,5 @@ static void a_reader_pod_is_used_where_nothing_cheaper_works(void **state)
          "Snapshot"},
     };
 
-    (void)state;
     scene_check("", rows, DC_LEN(rows), choose);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_reader_pod_is_used_where_nothing_cheaper_works),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

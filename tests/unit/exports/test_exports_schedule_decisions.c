@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_schedule_decisions.c - when backups count as stored, and may be deleted. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -19,7 +20,7 @@ static void classify_child(struct scene *s)
 
 #define REASON "c.status.conditions=[{'type':'Ready'}] c.status.conditions.0.reason="
 
-static void a_child_is_done_only_if_its_backup_exists(void **state)
+TEST(a_child_is_done_only_if_its_backup_exists)
 {
     static const struct scene_case rows[] = {
         {"pending without a reason", "", "fails"},
@@ -36,7 +37,6 @@ static void a_child_is_done_only_if_its_backup_exists(void **state)
         {"a listed name alone proves nothing", "e.status.snapshots=[{'name':'b'}]", "fails"},
     };
 
-    (void)state;
     scene_check("c.status.phase=Pending c.spec.source.name=b", rows, DC_LEN(rows),
                 classify_child);
 }
@@ -49,7 +49,7 @@ static void judge_owner(struct scene *s)
               "replace");
 }
 
-static void the_url_is_taken_only_from_an_export_that_is_gone(void **state)
+TEST(the_url_is_taken_only_from_an_export_that_is_gone)
 {
     static const struct scene_case rows[] = {
         {"the owner is gone", "", "replace"},
@@ -63,7 +63,6 @@ static void the_url_is_taken_only_from_an_export_that_is_gone(void **state)
         {"0.6.0 has replaced an owner", "e.status.replacedOwner=x", ""},
     };
 
-    (void)state;
     scene_check("uid=u e.kind=VolumeExport", rows, DC_LEN(rows), judge_owner);
 }
 
@@ -124,7 +123,7 @@ static void plan_schedule(struct scene *s)
 #define IDLE  "child=none url=fresh last=a has_backup=true deadline_s=7200"
 #define CHILD "storing=b next=b child="
 
-static void backups_are_pruned_only_at_an_idle_url_of_our_own(void **state)
+TEST(backups_are_pruned_only_at_an_idle_url_of_our_own)
 {
     static const struct scene_case rows[] = {
         {"idle", "", "rest OnSchedule good prune"},
@@ -153,11 +152,10 @@ static void backups_are_pruned_only_at_an_idle_url_of_our_own(void **state)
          "rest Waiting storing=b wake=-1"},
     };
 
-    (void)state;
     scene_check(IDLE, rows, DC_LEN(rows), plan_schedule);
 }
 
-static void an_upload_is_abandoned_only_if_stuck_and_superseded(void **state)
+TEST(an_upload_is_abandoned_only_if_stuck_and_superseded)
 {
     static const struct scene_case rows[] = {
         {"a running upload", CHILD "works says='b is being'",
@@ -182,11 +180,10 @@ static void an_upload_is_abandoned_only_if_stuck_and_superseded(void **state)
         {"no upload", "", "rest OnSchedule good prune"},
     };
 
-    (void)state;
     scene_check(IDLE " deadline_s=100000", rows, DC_LEN(rows), plan_schedule);
 }
 
-static void a_schedule_is_ready_only_with_a_recent_complete_backup(void **state)
+TEST(a_schedule_is_ready_only_with_a_recent_complete_backup)
 {
     static const struct scene_case rows[] = {
         {"no complete backup", "has_backup=false", "rest OnSchedule prune"},
@@ -214,19 +211,5 @@ static void a_schedule_is_ready_only_with_a_recent_complete_backup(void **state)
          "rest F prune storing=b"},
     };
 
-    (void)state;
     scene_check(IDLE, rows, DC_LEN(rows), plan_schedule);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_child_is_done_only_if_its_backup_exists),
-        cmocka_unit_test(the_url_is_taken_only_from_an_export_that_is_gone),
-        cmocka_unit_test(backups_are_pruned_only_at_an_idle_url_of_our_own),
-        cmocka_unit_test(an_upload_is_abandoned_only_if_stuck_and_superseded),
-        cmocka_unit_test(a_schedule_is_ready_only_with_a_recent_complete_backup),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_schedule_plan.c - which snapshot of a schedule is stored. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "exports/backups/schedule.h"
+#include "lib/test.h"
 
 /* The latest snapshot is stored, and there is nothing to do. */
 static struct dc_ex_scheduled calm(void)
@@ -56,11 +51,10 @@ static const char *storing(const struct dc_ex_scheduled *o)
     return p.storing;
 }
 
-static void the_newest_snapshot_is_stored_next(void **state)
+TEST(the_newest_snapshot_is_stored_next)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     o.next = "db-5"; /* db-4 became complete while db-3 was being stored. */
     CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
@@ -72,11 +66,10 @@ static void the_newest_snapshot_is_stored_next(void **state)
 }
 
 /* It is also reserved at the start. */
-static void the_url_is_reserved_before_each_backup(void **state)
+TEST(the_url_is_reserved_before_each_backup)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.url = DC_EX_URL_UNKNOWN;
     CHECK(o, DC_EX_SCHEDULE_CREDENTIALS, true, "OnSchedule");
     o.has_credentials = true;
@@ -94,11 +87,10 @@ static void the_url_is_reserved_before_each_backup(void **state)
 }
 
 /* The child is the VolumeExport of one snapshot. */
-static void the_child_export_is_followed_until_it_ends(void **state)
+TEST(the_child_export_is_followed_until_it_ends)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.next = o.storing = "db-4";
     o.child = DC_EX_CHILD_WORKS;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
@@ -118,11 +110,10 @@ static void the_child_export_is_followed_until_it_ends(void **state)
     CHECK(o, DC_EX_SCHEDULE_END, true, "OnSchedule");
 }
 
-static void a_stuck_backup_is_abandoned_for_a_later_snapshot(void **state)
+TEST(a_stuck_backup_is_abandoned_for_a_later_snapshot)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.storing = "db-4";
     o.next = "db-5";
     o.child = DC_EX_CHILD_FAILS;
@@ -137,11 +128,10 @@ static void a_stuck_backup_is_abandoned_for_a_later_snapshot(void **state)
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
 }
 
-static void is_ready_after_a_recent_backup(void **state)
+TEST(is_ready_after_a_recent_backup)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.now_s = o.deadline_s + 1;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Overdue");
     o.next = o.storing = "db-4";
@@ -164,11 +154,10 @@ static void is_ready_after_a_recent_backup(void **state)
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "OnSchedule");
 }
 
-static void the_bucket_is_read_before_anything_is_stored(void **state)
+TEST(the_bucket_is_read_before_anything_is_stored)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.next = "db-4";
     o.awaits_sync = true;
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
@@ -179,11 +168,10 @@ static void the_bucket_is_read_before_anything_is_stored(void **state)
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "AccessDenied");
 }
 
-static void a_failed_child_export_is_not_wanted_any_more(void **state)
+TEST(a_failed_child_export_is_not_wanted_any_more)
 {
     struct dc_ex_scheduled o = calm();
 
-    (void)state;
     o.next = "db-4";
     o.failure = "CopyFailed";
     o.failure_text = "there is a quota";
@@ -193,19 +181,4 @@ static void a_failed_child_export_is_not_wanted_any_more(void **state)
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "CopyFailed");
     o.next = ""; /* The failed snapshot is not wanted any more. */
     CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_newest_snapshot_is_stored_next),
-        cmocka_unit_test(the_url_is_reserved_before_each_backup),
-        cmocka_unit_test(the_child_export_is_followed_until_it_ends),
-        cmocka_unit_test(a_stuck_backup_is_abandoned_for_a_later_snapshot),
-        cmocka_unit_test(is_ready_after_a_recent_backup),
-        cmocka_unit_test(the_bucket_is_read_before_anything_is_stored),
-        cmocka_unit_test(a_failed_child_export_is_not_wanted_any_more),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_services.c - which Services a backup stores, and which it reports as omitted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "exports/export/related_manifests.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 
 #define SET                                                                                 \
     "{kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}}, " \
@@ -28,7 +23,7 @@ static json_t *parse(const char *text)
     return parsed;
 }
 
-static void a_service_is_included_if_its_selector_matches_the_workload(void **state)
+TEST(a_service_is_included_if_its_selector_matches_the_workload)
 {
     static const struct {
         const char *workload, *selector;
@@ -45,7 +40,6 @@ static void a_service_is_included_if_its_selector_matches_the_workload(void **st
         {MACHINE, "{vmi.kubevirt.io/id: lx2}", OF_OTHERS},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *workload = parse(rows[i].workload);
         dc_autojson json_t *service = json_pack("{s{ss} s{so}}", "metadata", "name", "front",
@@ -57,12 +51,4 @@ static void a_service_is_included_if_its_selector_matches_the_workload(void **st
         if (is != rows[i].expected)
             fail_msg("%s gives %d", rows[i].selector, is);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_service_is_included_if_its_selector_matches_the_workload)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

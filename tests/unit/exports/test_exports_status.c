@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_status.c - the links in an export's status, and its lifetime. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "exports/bucket_layout.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"
 
@@ -54,11 +49,10 @@ static const char *first_url(const json_t *status, const char *where)
                        "url");
 }
 
-static void a_ready_export_has_internal_and_external_links(void **state)
+TEST(a_ready_export_has_internal_and_external_links)
 {
     json_t *status = make_status(DC_EX_READY, "https://exports.example.org");
 
-    (void)state;
     assert_string_equal(first_url(status, "external"),
                         "https://exports.example.org/v1/export/ns1/ex1/volumes/disk/disk.img");
     assert_string_equal(first_url(status, "internal"),
@@ -83,12 +77,11 @@ static void a_ready_export_has_internal_and_external_links(void **state)
 }
 
 /* A Service's name is not reachable from outside, whether or not a port or path follows. */
-static void a_service_address_gives_no_external_link(void **state)
+TEST(a_service_address_gives_no_external_link)
 {
     static const char *const urls[] = {"https://decant-gateway.decant-system.svc",
                                        "https://a.b.svc:8443", "https://a.b.svc.cluster.local"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
         json_t *status = make_status(DC_EX_READY, urls[i]);
 
@@ -99,11 +92,10 @@ static void a_service_address_gives_no_external_link(void **state)
 }
 
 /* Clients must not be sent to an agent that serves nothing. */
-static void a_pending_export_has_no_links(void **state)
+TEST(a_pending_export_has_no_links)
 {
     json_t *status = make_status(DC_EX_PENDING, "https://exports.example.org");
 
-    (void)state;
     assert_null(dc_json_at(status, "links"));
     const json_t *server = json_array_get(dc_json_at(status, "servers"), 0);
     assert_string_equal(dc_json_str(server, "agent"), "");
@@ -113,14 +105,13 @@ static void a_pending_export_has_no_links(void **state)
     json_decref(status);
 }
 
-static void the_ttl_duration_is_parsed(void **state)
+TEST(the_ttl_duration_is_parsed)
 {
     static const struct {
         const char *text;
         int64_t seconds;
     } rows[] = {{"2h", 7200}, {"1h30m5s", 5405}, {"45m", 2700}, {"", 0}, {NULL, 7200}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         dc_autojson json_t *export = json_pack("{s{ss*}}", "spec", "ttlDuration", rows[i].text);
 
@@ -128,7 +119,7 @@ static void the_ttl_duration_is_parsed(void **state)
     }
 }
 
-static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **state)
+TEST(the_temporary_pvc_matches_the_original_and_fits_the_snapshot)
 {
     static const struct {
         const char *restore, *size;
@@ -140,7 +131,6 @@ static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **
                                 0, NULL);
     const struct dc_ex_export x = {.view = view_begin(), .object = export};
 
-    (void)state;
     view_put_text(x.view, DC_KUBE_CLONE,
                   "{'metadata':{'namespace':'ns1','name':'export-u-1'}}");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -166,7 +156,7 @@ static void the_temporary_pvc_matches_the_original_and_fits_the_snapshot(void **
 }
 
 /* The checksum stays in the status, even if a later controller does not know it. */
-static void a_push_reports_its_progress_and_keeps_its_checksum(void **state)
+TEST(a_push_reports_its_progress_and_keeps_its_checksum)
 {
     json_t *export = json_loads("{\"spec\":{\"destination\":{}}}", 0, NULL);
     struct dc_ex_memory m = {.size = 4000,
@@ -174,7 +164,6 @@ static void a_push_reports_its_progress_and_keeps_its_checksum(void **state)
     struct dc_ex_volume volume = {.name = "disk", .memory = &m};
     const json_t *now = report_push(export, NULL, &volume, 1, 0);
 
-    (void)state;
     assert_string_equal(dc_json_str(now, "progress"), "25%");
     assert_int_equal(dc_json_int(now, "storedBytes"), 500);
     assert_null(dc_json_str(now, "digest"));
@@ -190,18 +179,4 @@ static void a_push_reports_its_progress_and_keeps_its_checksum(void **state)
     now = report_push(export, NULL, &volume, 1, 0);
     assert_string_equal(dc_json_str(now, "digest"), "sha256:00");
     json_decref(export);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_temporary_pvc_matches_the_original_and_fits_the_snapshot),
-        cmocka_unit_test(a_ready_export_has_internal_and_external_links),
-        cmocka_unit_test(a_service_address_gives_no_external_link),
-        cmocka_unit_test(a_pending_export_has_no_links),
-        cmocka_unit_test(the_ttl_duration_is_parsed),
-        cmocka_unit_test(a_push_reports_its_progress_and_keeps_its_checksum),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

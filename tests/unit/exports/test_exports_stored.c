@@ -3,19 +3,14 @@
  * test_exports_stored.c - a workload in a bucket: the URLs and progress of its volumes, and the
  * manifests that import them.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "decant/cleanup.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/manifests.h"
 #include "exports/reader/volume.h"
+#include "lib/test.h"
 #include "recovery/volumes.h"
 #include "report_fixture.h"
 
@@ -33,7 +28,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void object_urls_are_built_below_the_destination(void **state)
+TEST(object_urls_are_built_below_the_destination)
 {
     static const char *const table[][2] = {
         {"s3://b", "s3://b/x"},
@@ -41,7 +36,6 @@ static void object_urls_are_built_below_the_destination(void **state)
         {"s3://b/a#eu-west-1", "s3://b/a/x#eu-west-1"},
         {"https://s3.example.org/b/a//", "https://s3.example.org/b/a/x"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
         dc_autojson json_t *to =
             json_pack("{s{ss ss}}", "s3", "url", table[i][0], "secretRef", "s");
@@ -53,7 +47,7 @@ static void object_urls_are_built_below_the_destination(void **state)
 }
 
 /* One of two volumes is stored as files, and the other is being uploaded. */
-static void the_progress_of_several_volumes_is_combined(void **state)
+TEST(the_progress_of_several_volumes_is_combined)
 {
     dc_autojson json_t *export = parse(EXPORT("\"push\":{}"));
     struct dc_ex_memory m[] = {
@@ -66,7 +60,6 @@ static void the_progress_of_several_volumes_is_combined(void **state)
     struct dc_ex_volume all[] = {{.name = "files", .memory = &m[0], .observed.stored_s = 3600},
                                  {.name = "disk", .memory = &m[1]}};
 
-    (void)state;
     dc_autojson json_t *push = json_incref(report_push(export, NULL, all, 2, 0));
     assert_string_equal(dc_json_str(push, "progress"), "75%");
     assert_int_equal(dc_json_int(push, "storedBytes"), 80);
@@ -96,7 +89,7 @@ static void the_progress_of_several_volumes_is_combined(void **state)
 }
 
 /* The disk is also larger than its PVC had requested. */
-static void manifests_reference_secrets_but_contain_no_credentials(void **state)
+TEST(manifests_reference_secrets_but_contain_no_credentials)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"push\":{\"volumes\":[{\"name\":\"disk\",\"content\":\"kubevirt\",\"size\":2048,"
@@ -108,7 +101,6 @@ static void manifests_reference_secrets_but_contain_no_credentials(void **state)
     struct dc_err err = {0};
     dc_autofree char *text = dc_ex_manifests_make(export, &err);
 
-    (void)state;
     assert_non_null(text);
     assert_non_null(strstr(text, "kind: Import\n"));
     assert_non_null(strstr(text, "https://s3.example.org/backups/db/disk.zst"));
@@ -122,7 +114,7 @@ static void manifests_reference_secrets_but_contain_no_credentials(void **state)
 }
 
 /* Only the text before the checksum may change unnoticed, and that affects no volume. */
-static void a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed(void **state)
+TEST(a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"push\":{\"volumes\":[{\"name\":\"disk\",\"content\":\"kubevirt\",\"digest\":"
@@ -136,7 +128,6 @@ static void a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed(void **st
     const size_t len = strlen(text),
                  checked = (size_t)(strstr(text, "sha256:") - text) + strlen("sha256:");
 
-    (void)state;
     assert_int_equal(dc_recovery_read_volumes(text, len, &intact, &err), 0);
     assert_string_equal(dc_json_str(json_array_get(intact, 0), "object"), "disk.zst");
     for (size_t bit = 0; bit < 8 * len; bit++) {
@@ -152,7 +143,7 @@ static void a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed(void **st
     }
 }
 
-static void manifests_of_a_locked_backup_reference_object_versions(void **state)
+TEST(manifests_of_a_locked_backup_reference_object_versions)
 {
     static const char text[] =
         "---\nkind: Import\nmetadata: {name: a}\nspec: {checksum: c, s3: {url: "
@@ -162,19 +153,17 @@ static void manifests_of_a_locked_backup_reference_object_versions(void **state)
     dc_autojson json_t *volumes = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_recovery_read_volumes(text, strlen(text), &volumes, &err), 0);
     assert_string_equal(dc_json_str(json_array_get(volumes, 0), "object"), "a.decant-chain");
     assert_string_equal(dc_json_str(json_array_get(volumes, 0), "version"), "?versionId=A%2F1");
 }
 
-static void a_schedule_creates_a_child_export_and_lists_its_backup(void **state)
+TEST(a_schedule_creates_a_child_export_and_lists_its_backup)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"phase\":\"Scheduled\",\"snapshots\":[{\"name\":\"a-1\"},{\"name\":\"a-2\"}]"));
     dc_autojson json_t *child = dc_ex_build_child_export(export, "a-20260131-020000");
 
-    (void)state;
     assert_true(dc_ex_is_scheduled(export));
     assert_string_equal(dc_json_str(child, "metadata.name"), "db-20260131-020000");
     assert_string_equal(dc_json_str(child, "spec.source.name"), "a-20260131-020000");
@@ -216,7 +205,7 @@ static json_t *with_chains(const char *pattern, int keep, int full_every)
     return export;
 }
 
-static void incremental_chains_restart_with_a_full_backup(void **state)
+TEST(incremental_chains_restart_with_a_full_backup)
 {
     static const struct {
         const char *name;
@@ -240,7 +229,6 @@ static void incremental_chains_restart_with_a_full_backup(void **state)
         {"a chain of 30", "Abcdefghijklmnopqrstuvwxyzabcd", 1000, 0, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         dc_autojson json_t *export =
             with_chains(rows[i].stored, rows[i].keep, rows[i].full_every);
@@ -256,7 +244,7 @@ static void incremental_chains_restart_with_a_full_backup(void **state)
     }
 }
 
-static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
+TEST(the_manifest_of_a_full_file_system_requests_more_space)
 {
     static const struct {
         int tar_mib, needed_mib, inodes;
@@ -267,7 +255,6 @@ static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
                 {53, 53, 10000, "73400320"},
                 {53, 20, 50000, "832569344"}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *export = json_pack(
             "{s{s{s{ss}}} s{s{s[{ss ss ss si si si}]} s[{ss s{ss} s{s{s{ss}}}}]}}", "spec",
@@ -282,20 +269,4 @@ static void the_manifest_of_a_full_file_system_requests_more_space(void **state)
         if (!strstr(text, rows[i].request))
             fail_msg("row %zu: %s", i, text);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_manifest_of_a_full_file_system_requests_more_space),
-        cmocka_unit_test(object_urls_are_built_below_the_destination),
-        cmocka_unit_test(the_progress_of_several_volumes_is_combined),
-        cmocka_unit_test(manifests_reference_secrets_but_contain_no_credentials),
-        cmocka_unit_test(a_schedule_creates_a_child_export_and_lists_its_backup),
-        cmocka_unit_test(incremental_chains_restart_with_a_full_backup),
-        cmocka_unit_test(a_flipped_bit_in_the_manifests_changes_no_volume_unnoticed),
-        cmocka_unit_test(manifests_of_a_locked_backup_reference_object_versions),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

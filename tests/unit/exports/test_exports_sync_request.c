@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exports_sync_request.c - what an agent is told before it deletes backups. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "exports/backups/backup_list.h"
 #include "exports/backups/sync_request.h"
@@ -86,7 +87,7 @@ static void describe_request(struct scene *s)
         describe_rules(s, m->retention);
 }
 
-static void the_request_has_every_reason_to_keep_a_backup(void **state)
+TEST(the_request_has_every_reason_to_keep_a_backup)
 {
     static const struct scene_case rows[] = {
         {"the default request", "", "e VolumeExport n/e db a 0:0"},
@@ -134,7 +135,6 @@ static void the_request_has_every_reason_to_keep_a_backup(void **state)
          "+has_only_adopted +adopt_from=e +pending"},
     };
 
-    (void)state;
     scene_check_differences(EXPORT, rows, DC_LEN(rows), describe_request);
 }
 
@@ -165,23 +165,12 @@ static void fail_each_allocation(struct scene *s)
     }
 }
 
-static void an_incomplete_request_is_reported(void **state)
+TEST(an_incomplete_request_is_reported)
 {
     static const struct scene_case rows[] = {
         {"with a hold", "e.spec.holds=['a']", ""},
         {"without a status", "e.status=null", ""},
     };
 
-    (void)state;
     scene_check(EXPORT, rows, DC_LEN(rows), fail_each_allocation);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_request_has_every_reason_to_keep_a_backup),
-        cmocka_unit_test(an_incomplete_request_is_reported),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

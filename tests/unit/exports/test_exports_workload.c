@@ -3,18 +3,13 @@
  * test_exports_workload.c - an export of several volumes: which are included, in which order,
  * and what another cluster gets.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "exports/export/manifests.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"
 #include "runtime/storage/claim_selector.h"
@@ -107,7 +102,7 @@ static void name_volumes(struct world *w, unsigned n)
     assert_true(dc_json_put(w->export, "status", status));
 }
 
-static void the_volumes_in_the_status_take_precedence_over_the_snapshot(void **state)
+TEST_WITH(the_volumes_in_the_status_take_precedence_over_the_snapshot, setup, teardown)
 {
     struct world *w = *state;
     json_t *snapshot = load_snapshot(NULL);
@@ -153,7 +148,7 @@ static void put_copy(struct world *w, unsigned i, const char *clone, const char 
 }
 
 /* This holds even if the caches keep only a few parsed PVCs at a time. */
-static void each_of_many_volumes_gets_its_own_pvc(void **state)
+TEST_WITH(each_of_many_volumes_gets_its_own_pvc, setup, teardown)
 {
     struct world *w = *state;
 
@@ -168,7 +163,7 @@ static void each_of_many_volumes_gets_its_own_pvc(void **state)
 }
 
 /* Kubernetes may have chosen an existing PV, or a user may have created the PVC. */
-static void a_bound_copy_counts_only_if_decant_populated_it(void **state)
+TEST_WITH(a_bound_copy_counts_only_if_decant_populated_it, setup, teardown)
 {
     static const char *const rows[][2] = {
         {"export-u-1.0", "'" DC_ANNOTATION_POPULATED_FROM "':'Clone/export-u-1.0'"},
@@ -186,7 +181,7 @@ static void a_bound_copy_counts_only_if_decant_populated_it(void **state)
     }
 }
 
-static void the_volumes_of_an_export_are_processed_in_turn(void **state)
+TEST(the_volumes_of_an_export_are_processed_in_turn)
 {
     struct dc_ex_volume all[3] = {{.plan = {.phase = DC_EX_READY, .wake_s = 9}},
                                   {.plan = {.action = DC_EX_START, .wake_s = 5}},
@@ -196,7 +191,6 @@ static void the_volumes_of_an_export_are_processed_in_turn(void **state)
     struct dc_ex_export x = {.view = &view, .memories = &memories, .volumes = all, .n = 1};
     struct dc_outcome out = {0};
 
-    (void)state;
     assert_ptr_equal(dc_ex_get_representative_volume(&x), &all[0]);
     x.n = 3;
     assert_ptr_equal(dc_ex_get_representative_volume(&x), &all[1]);
@@ -213,7 +207,7 @@ static void the_volumes_of_an_export_are_processed_in_turn(void **state)
 
 /* --- The status --- */
 
-static void the_status_keeps_its_volumes_when_the_snapshot_is_gone(void **state)
+TEST(the_status_keeps_its_volumes_when_the_snapshot_is_gone)
 {
     json_t *export = load_export(), *snapshot = load_snapshot(NULL);
     struct dc_ex_memory m = {0};
@@ -224,7 +218,6 @@ static void the_status_keeps_its_volumes_when_the_snapshot_is_gone(void **state)
          .plan = {.phase = DC_EX_READY, .message = "0"}},
         {.name = "data-1", .memory = &m, .agent.address = "10.0.0.7", .plan.message = "1"}};
 
-    (void)state;
     const json_t *made = report_serve(export, snapshot, all, 2, "https://e.example.org");
     assert_string_equal(dc_json_str(made, "phase"), "Pending");
     assert_string_equal(
@@ -244,7 +237,7 @@ static void the_status_keeps_its_volumes_when_the_snapshot_is_gone(void **state)
 
 /* --- Definitions --- */
 
-static void a_snapshot_of_pvcs_yields_a_manifest_for_each(void **state)
+TEST(a_snapshot_of_pvcs_yields_a_manifest_for_each)
 {
     json_t *snapshot = load_snapshot(NULL), *all = dc_ex_build_workload_manifests(snapshot);
     json_t *wanted =
@@ -257,7 +250,6 @@ static void a_snapshot_of_pvcs_yields_a_manifest_for_each(void **state)
              "\"dataSourceRef\":{\"apiGroup\":\"populator.cdi.kubevirt.io\",\"kind\":"
              "\"Import\",\"name\":\"data-0\"}}}");
 
-    (void)state;
     assert_int_equal(json_array_size(all), 2);
     assert_true(dc_has_own_selector(json_array_get(all, 0)));
     dc_remove_own_selector(json_array_get(all, 0));
@@ -267,7 +259,7 @@ static void a_snapshot_of_pvcs_yields_a_manifest_for_each(void **state)
     json_decref(snapshot);
 }
 
-static void workload_manifests_use_the_restored_pvcs(void **state)
+TEST(workload_manifests_use_the_restored_pvcs)
 {
     static const struct {
         const char *before, *after;
@@ -305,7 +297,6 @@ static void workload_manifests_use_the_restored_pvcs(void **state)
          "\"other\"}}]}}}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         json_t *snapshot = load_snapshot(rows[i].before), *after = load(rows[i].after);
         json_t *all = dc_ex_build_workload_manifests(snapshot);
@@ -316,21 +307,4 @@ static void workload_manifests_use_the_restored_pvcs(void **state)
         json_decref(after);
         json_decref(snapshot);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_of_many_volumes_gets_its_own_pvc, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_bound_copy_counts_only_if_decant_populated_it, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(
-            the_volumes_in_the_status_take_precedence_over_the_snapshot, setup, teardown),
-        cmocka_unit_test(the_volumes_of_an_export_are_processed_in_turn),
-        cmocka_unit_test(the_status_keeps_its_volumes_when_the_snapshot_is_gone),
-        cmocka_unit_test(a_snapshot_of_pvcs_yields_a_manifest_for_each),
-        cmocka_unit_test(workload_manifests_use_the_restored_pvcs),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

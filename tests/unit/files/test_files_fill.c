@@ -2,15 +2,9 @@
 /* unit/files/test_files_fill.c - long lists, and fills of files whose disk is slow or fails. tests/cli/files-* have the real servers. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "base/err.h"
 #include "base/num.h"
@@ -23,6 +17,7 @@
 #include "files/name_conflicts.h"
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 
 /* --- The disk --- */
 
@@ -167,7 +162,7 @@ static bool has_entry(const struct run *r, const char *name)
     return access(path, F_OK) == 0;
 }
 
-static void a_stalled_checkpoint_pauses_the_download(void **state)
+TEST_WITH(a_stalled_checkpoint_pauses_the_download, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("large", 209715200, "t-2"));
     dc_autofree char *zeros = calloc(200, DC_MIB);
@@ -204,7 +199,7 @@ static void a_stalled_checkpoint_pauses_the_download(void **state)
     stop_server(r);
 }
 
-static void moves_go_on_after_a_crash(void **state)
+TEST_WITH(moves_go_on_after_a_crash, begin_test, end_test)
 {
     static const char list[] =
         LIST(OBJECT("a", 0, "t") OBJECT("b/c", 0, "t") OBJECT("d", 0, "t"));
@@ -224,7 +219,7 @@ static void moves_go_on_after_a_crash(void **state)
     assert_false(has_entry(r, "e") || has_entry(r, ".decant-files"));
 }
 
-static void a_failed_flush_is_not_repeated(void **state)
+TEST_WITH(a_failed_flush_is_not_repeated, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, "t"));
     const struct t_reply script[] = {
@@ -238,7 +233,7 @@ static void a_failed_flush_is_not_repeated(void **state)
 }
 
 /* As a thin pool reports it, while the file system has room. */
-static void full_storage_is_worth_another_try(void **state)
+TEST_WITH(full_storage_is_worth_another_try, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, "t"));
     const struct t_reply script[] = {
@@ -251,7 +246,7 @@ static void full_storage_is_worth_another_try(void **state)
     assert_true(dc_err_is_temporary(&r->err));
 }
 
-static void a_folder_that_grows_is_not_taken(void **state)
+TEST_WITH(a_folder_that_grows_is_not_taken, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, "t")),
                       later[] = LIST(OBJECT("a", 3, "t") OBJECT("b", 3, "t"));
@@ -280,8 +275,19 @@ static char *make_long_page(char name, const char *folder, bool is_last)
     return dc_buf_steal(&page);
 }
 
+TEST_WITH(pages_of_s3_may_have_3_mib, begin_test, end_test)
+{
+    dc_autofree char *page = dc_asprintf(LIST("%*s" OBJECT("a", 0, "t")), 3 << 20, "");
+    const struct t_reply script[] = {{.body = page, .len = strlen(page)}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_OK);
+    stop_server(r);
+}
+
 /* The list is not kept in memory. The second run lacks a file of the first. */
-static void deleted_files_are_noticed(void **state)
+TEST_WITH(deleted_files_are_noticed, begin_test, end_test)
 {
     dc_autobuf struct dc_buf folder = DC_BUF(PATH_MAX);
     struct run *r = *state;
@@ -312,18 +318,7 @@ static void deleted_files_are_noticed(void **state)
     stop_server(r);
 }
 
-static void pages_of_s3_may_have_3_mib(void **state)
-{
-    dc_autofree char *page = dc_asprintf(LIST("%*s" OBJECT("a", 0, "t")), 3 << 20, "");
-    const struct t_reply script[] = {{.body = page, .len = strlen(page)}};
-    struct run *r = *state;
-
-    r->server = t_server_start(script, DC_LEN(script));
-    assert_int_equal(run_fill(r), DC_OK);
-    stop_server(r);
-}
-
-static void etags_of_kms_are_no_md5(void **state)
+TEST_WITH(etags_of_kms_are_no_md5, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
     const struct t_reply script[] = {
@@ -349,7 +344,7 @@ static void etags_of_kms_are_no_md5(void **state)
 #define CRC_OF_PARTS "x-amz-checksum-crc32: UDaNYg==-2\r\n" /* "ab" and "c" */
 #define IN_PARTS     .etag = "\"t-2\""
 
-static void objects_of_kms_have_a_checksum_all_the_same(void **state)
+TEST_WITH(objects_of_kms_have_a_checksum_all_the_same, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
     const struct t_reply right = {REPLY("abc"), .etag = "\"" OTHER_MD5 "\"",
@@ -367,7 +362,7 @@ static void objects_of_kms_have_a_checksum_all_the_same(void **state)
 }
 
 /* A store reports the checksum only with the whole object, or in response to HEAD. */
-static void an_object_in_limited_requests_is_held_to_its_checksum(void **state)
+TEST_WITH(an_object_in_limited_requests_is_held_to_its_checksum, begin_test, end_test)
 {
 #define NGINX "Server: nginx\r\n"
     static const char list[] = LIST(OBJECT("a", 5242880, "t"));
@@ -383,7 +378,7 @@ static void an_object_in_limited_requests_is_held_to_its_checksum(void **state)
     stop_server(r);
 }
 
-static void small_objects_bring_their_checksum_along(void **state)
+TEST_WITH(small_objects_bring_their_checksum_along, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
     const struct t_reply right = {REPLY("abc"), .etag = "\"" OTHER_MD5 "\"",
@@ -403,7 +398,7 @@ static void small_objects_bring_their_checksum_along(void **state)
 
 #define MD5_OF_ABC "900150983cd24fb0d6963f7d28e17f72"
 
-static void a_store_without_checksums_is_asked_once(void **state)
+TEST_WITH(a_store_without_checksums_is_asked_once, begin_test, end_test)
 {
     static const char text[] = LIST(OBJECT("a", 3, MD5_OF_ABC) OBJECT("b", 3, MD5_OF_ABC));
     const struct t_reply list = {REPLY(text)},
@@ -451,7 +446,7 @@ static void a_store_without_checksums_is_asked_once(void **state)
  * The object is damaged in every row. It passes only if the store has no checksum, which is
  * then reported.
  */
-static void a_checksum_is_not_given_up_lightly(void **state)
+TEST_WITH(a_checksum_is_not_given_up_lightly, begin_test, end_test)
 {
     static const char text[] = LIST(OBJECT("a", 3, "t-2"));
     const struct t_reply list = {REPLY(text)}, file = {REPLY("abx"), IN_PARTS};
@@ -504,7 +499,7 @@ static void a_checksum_is_not_given_up_lightly(void **state)
     }
 }
 
-static void unverified_files_of_an_earlier_run_are_counted(void **state)
+TEST_WITH(unverified_files_of_an_earlier_run_are_counted, begin_test, end_test)
 {
     static const char list[] = LIST(OBJECT("a", 3, "t"));
     const struct t_reply script[] = {
@@ -520,39 +515,6 @@ static void unverified_files_of_an_earlier_run_are_counted(void **state)
 
 /* --- A single file --- */
 
-static void a_validator_of_version_0_4_still_pins_the_file(void **state)
-{
-    static const char hashed[] = "3 web:\"t\" ";
-    const struct t_reply script[] = {{REPLY("abx"), .etag = "\"u\""},
-                                     {REPLY("abc"), .etag = "\"t\""}};
-    char validator[4 + DC_SHA256_HEX] = "web:";
-    struct run *r = *state;
-
-    assert_int_equal(dc_sha256_hex(hashed, strlen(hashed), validator + 4, &r->err), 0);
-    r->is_single_file = true;
-    r->validator = validator;
-    r->server = t_server_start(script, DC_LEN(script));
-    assert_int_equal(run_fill(r), DC_CHANGED);
-    assert_int_equal(run_fill(r), DC_OK);
-    assert_int_equal(t_server_requests(r->server), 2);
-}
-
-static void a_file_without_a_length_is_held_to_the_volume(void **state)
-{
-    static const char body[4096];
-    const struct t_reply script[] = {{.body = body, .len = sizeof body, .chunked = true}};
-    struct run *r = *state;
-
-    r->is_single_file = true;
-    r->server = t_server_start(script, DC_LEN(script));
-    r->volume_bytes = sizeof body - 1;
-    assert_int_equal(run_fill(r), DC_NO_SPACE);
-    assert_false(has_entry(r, "a") || has_entry(r, ".decant-files"));
-    r->volume_bytes++;
-    assert_int_equal(run_fill(r), DC_OK);
-    assert_int_equal(r->progress.image, sizeof body);
-}
-
 /* --- Lists --- */
 
 static void add_name(struct file_list *l, const char *name)
@@ -564,7 +526,7 @@ static void add_name(struct file_list *l, const char *name)
 }
 
 /* Above a million, names are compared in several parts. */
-static void long_lists_are_kept_in_a_file(void **state)
+TEST_WITH(long_lists_are_kept_in_a_file, begin_test, end_test)
 {
     const struct run *r = *state;
     dc_autoclose int dir = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -590,14 +552,13 @@ static void long_lists_are_kept_in_a_file(void **state)
     file_list_done(&l);
 }
 
-static void a_line_break_in_a_version_is_refused_unless_excluded(void **state)
+TEST(a_line_break_in_a_version_is_refused_unless_excluded)
 {
     const struct dc_source_spec spec = {.exclude = (const char *const[]){"*.log", NULL}};
     struct file_entry e = {.path = "a.log", .version = "1\n2", .digest = ""};
     struct dc_err err = {0};
     struct file_list l;
 
-    (void)state;
     assert_int_equal(file_list_init(&l, &spec, -1, &err), 0);
     assert_int_equal(file_list_add(&l, &e, &err), 0);
     e.path = "a.bin";
@@ -606,7 +567,40 @@ static void a_line_break_in_a_version_is_refused_unless_excluded(void **state)
     file_list_done(&l);
 }
 
-static void folders_end_with_a_slash(void **state)
+TEST_WITH(a_validator_of_version_0_4_still_pins_the_file, begin_test, end_test)
+{
+    static const char hashed[] = "3 web:\"t\" ";
+    const struct t_reply script[] = {{REPLY("abx"), .etag = "\"u\""},
+                                     {REPLY("abc"), .etag = "\"t\""}};
+    char validator[4 + DC_SHA256_HEX] = "web:";
+    struct run *r = *state;
+
+    assert_int_equal(dc_sha256_hex(hashed, strlen(hashed), validator + 4, &r->err), 0);
+    r->is_single_file = true;
+    r->validator = validator;
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_CHANGED);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_int_equal(t_server_requests(r->server), 2);
+}
+
+TEST_WITH(a_file_without_a_length_is_held_to_the_volume, begin_test, end_test)
+{
+    static const char body[4096];
+    const struct t_reply script[] = {{.body = body, .len = sizeof body, .chunked = true}};
+    struct run *r = *state;
+
+    r->is_single_file = true;
+    r->server = t_server_start(script, DC_LEN(script));
+    r->volume_bytes = sizeof body - 1;
+    assert_int_equal(run_fill(r), DC_NO_SPACE);
+    assert_false(has_entry(r, "a") || has_entry(r, ".decant-files"));
+    r->volume_bytes++;
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_int_equal(r->progress.image, sizeof body);
+}
+
+TEST(folders_end_with_a_slash)
 {
     static const char *const rows[][2] = {
         {"s3://bucket", "https://bucket.s3.amazonaws.com/"},
@@ -615,7 +609,6 @@ static void folders_end_with_a_slash(void **state)
         {"gs://bucket", "https://storage.googleapis.com/bucket/"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_object_url_done) struct dc_object_url u = {0};
         struct dc_err err = {0};
@@ -628,38 +621,6 @@ static void folders_end_with_a_slash(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_stalled_checkpoint_pauses_the_download, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(moves_go_on_after_a_crash, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(a_failed_flush_is_not_repeated, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(full_storage_is_worth_another_try, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(a_folder_that_grows_is_not_taken, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(pages_of_s3_may_have_3_mib, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(deleted_files_are_noticed, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(etags_of_kms_are_no_md5, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(objects_of_kms_have_a_checksum_all_the_same, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(an_object_in_limited_requests_is_held_to_its_checksum,
-                                        begin_test, end_test),
-        cmocka_unit_test_setup_teardown(small_objects_bring_their_checksum_along, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(a_store_without_checksums_is_asked_once, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(a_checksum_is_not_given_up_lightly, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(unverified_files_of_an_earlier_run_are_counted,
-                                        begin_test, end_test),
-        cmocka_unit_test_setup_teardown(long_lists_are_kept_in_a_file, begin_test, end_test),
-        cmocka_unit_test(a_line_break_in_a_version_is_refused_unless_excluded),
-        cmocka_unit_test_setup_teardown(a_validator_of_version_0_4_still_pins_the_file,
-                                        begin_test, end_test),
-        cmocka_unit_test_setup_teardown(a_file_without_a_length_is_held_to_the_volume,
-                                        begin_test, end_test),
-        cmocka_unit_test(folders_end_with_a_slash),
-    };
-
     dc_monitor_init(&gate);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

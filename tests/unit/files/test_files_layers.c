@@ -2,15 +2,9 @@
 /* unit/files/test_files_layers.c - layers of an image on a disk that fails or is full, and their probe. tests/cli/files-layers has the real registry. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "archive/safe_paths.h"
 #include "base/num.h"
@@ -24,6 +18,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 #include "net/loop.h"
 
 #define LARGE (49 * DC_MIB)
@@ -228,7 +223,7 @@ static void take_files(struct run *r, uint64_t files, uint64_t bytes)
 }
 
 /* Each size is a bit of its own, so their sum tells which files there are. */
-static void interrupted_merge_resumes_from_any_point(void **state)
+TEST_WITH(interrupted_merge_resumes_from_any_point, begin_test, end_test)
 {
     static const char *const names[2][6] = {
         {"kept", "changed", "gone/a", "opaque/a", "was-dir/a", "was-file"},
@@ -255,7 +250,7 @@ static void interrupted_merge_resumes_from_any_point(void **state)
     assert_int_equal(merged, 2);
 }
 
-static void a_layer_without_ranges_takes_one_request(void **state)
+TEST_WITH(a_layer_without_ranges_takes_one_request, begin_test, end_test)
 {
     struct run *r = *state;
 
@@ -267,7 +262,7 @@ static void a_layer_without_ranges_takes_one_request(void **state)
     take_files(r, 1, LARGE);
 }
 
-static void a_copy_gives_way_whenever_the_disk_is_full(void **state)
+TEST_WITH(a_copy_gives_way_whenever_the_disk_is_full, begin_test, end_test)
 {
     struct run *r = *state;
     int nth = 0;
@@ -331,7 +326,7 @@ static void draw_layer(struct t_tar *tar, unsigned *seed)
     }
 }
 
-static void probe_and_fill_agree(void **state)
+TEST_WITH(probe_and_fill_agree, begin_test, end_test)
 {
     static const char *const patterns[][2] = {{NULL}, {"*a"}, {"a/b/"}, {"*c"}};
     struct run *r = *state;
@@ -356,7 +351,7 @@ static void probe_and_fill_agree(void **state)
     assert_true(taken > 10);
 }
 
-static void room_is_for_deleted_files_and_not_for_links(void **state)
+TEST_WITH(room_is_for_deleted_files_and_not_for_links, begin_test, end_test)
 {
     struct run *r = *state;
 
@@ -378,7 +373,7 @@ static void expect_no_figures(struct run *r, uint64_t bytes)
     assert_true(r->info.validator[0]);
 }
 
-static void past_a_limit_nothing_is_known(void **state)
+TEST_WITH(past_a_limit_nothing_is_known, begin_test, end_test)
 {
     struct run *r = *state;
     char name[100];
@@ -402,22 +397,4 @@ static void past_a_limit_nothing_is_known(void **state)
     r->exclude = (const char *[]){"*9", NULL}; /* they might replace what is below */
     start_registry(r);
     expect_no_figures(r, DC_GIB);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(interrupted_merge_resumes_from_any_point, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(a_layer_without_ranges_takes_one_request, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(a_copy_gives_way_whenever_the_disk_is_full, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(probe_and_fill_agree, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(room_is_for_deleted_files_and_not_for_links, begin_test,
-                                        end_test),
-        cmocka_unit_test_setup_teardown(past_a_limit_nothing_is_known, begin_test, end_test),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* files/test_md5_backlog.c - MD5s that are computed together are those that OpenSSL computes alone. */
 #include "files/md5_backlog.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/test.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 
@@ -58,12 +53,11 @@ static struct dc_digest_part take_part(unsigned lane, unsigned round, size_t len
     return part;
 }
 
-static void md5_is_correct_for_any_lanes_and_lengths(void **state)
+TEST_WITH(md5_is_correct_for_any_lanes_and_lengths, begin_digests, NULL)
 {
     static const size_t lengths[] = {0, 1, 63, 64, 65, 127, 128, 4096, 4099, 70001, 55};
     struct dc_digest_part parts[DC_MD5_LANES];
 
-    (void)state;
     for (unsigned round = 0; round < 500; round++) {
         const unsigned n = round % (DC_MD5_LANES + 1);
 
@@ -76,9 +70,8 @@ static void md5_is_correct_for_any_lanes_and_lengths(void **state)
 }
 
 /* OpenSSL keeps the number of bits in two words. */
-static void md5_is_correct_beyond_512_mib(void **state)
+TEST_WITH(md5_is_correct_beyond_512_mib, begin_digests, NULL)
 {
-    (void)state;
     for (unsigned i = 0; i < 513; i++) {
         struct dc_err err = {0};
 
@@ -134,11 +127,10 @@ static void write_file(void *arg, unsigned lane)
     (void)md5_backlog_finish(&backlog, &files[lane], &stop, &chunks[lane], &errors[lane]);
 }
 
-static void files_end_one_after_the_other(void **state)
+TEST_WITH(files_end_one_after_the_other, begin_digests, NULL)
 {
     struct dc_threads threads = {.run = write_file};
 
-    (void)state;
     join_files();
     assert_int_equal(dc_threads_start(&threads, DC_MD5_LANES), 0);
     dc_threads_join(&threads);
@@ -149,9 +141,8 @@ static void files_end_one_after_the_other(void **state)
 }
 
 /* A file that is too short is reported to its owner, whichever thread detects it. */
-static void bytes_wait_for_others_and_failures_for_their_owner(void **state)
+TEST_WITH(bytes_wait_for_others_and_failures_for_their_owner, begin_digests, NULL)
 {
-    (void)state;
     join_files();
     assert_int_equal(ftruncate(files[0].fd, 100), 0);
     for (unsigned i = 0; i < DC_MD5_LANES; i++)
@@ -175,15 +166,7 @@ static void bytes_wait_for_others_and_failures_for_their_owner(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(md5_is_correct_for_any_lanes_and_lengths, begin_digests),
-        cmocka_unit_test_setup(md5_is_correct_beyond_512_mib, begin_digests),
-        cmocka_unit_test_setup(files_end_one_after_the_other, begin_digests),
-        cmocka_unit_test_setup(bytes_wait_for_others_and_failures_for_their_owner,
-                               begin_digests),
-    };
-
     for (size_t i = 0; i < sizeof data; i++)
         data[i] = (uint8_t)(i * 2654435761u >> 13);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -4,16 +4,11 @@
  * leaks.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "files/page_cache_eviction.h"
+#include "lib/test.h"
 
 static unsigned advised;
 static off_t advised_end;
@@ -29,7 +24,7 @@ int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
     return 0;
 }
 
-static void files_are_dropped_at_a_distance(void **state)
+TEST(files_are_dropped_at_a_distance)
 {
     static const struct {
         const char *name;
@@ -44,7 +39,6 @@ static void files_are_dropped_at_a_distance(void **state)
         {"the latest large file stays", DC_GIB, 3, 3, 2},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct page_drop d = {0};
         int ends[2];
@@ -63,11 +57,10 @@ static void files_are_dropped_at_a_distance(void **state)
     }
 }
 
-static void a_large_file_is_dropped_as_it_grows(void **state)
+TEST(a_large_file_is_dropped_as_it_grows)
 {
     uint64_t dropped = 0;
 
-    (void)state;
     advised = 0;
     for (uint64_t used = 0; used <= 256 * DC_MIB; used += DC_MIB) {
         page_drop_behind(STDERR_FILENO, used, &dropped);
@@ -75,14 +68,4 @@ static void a_large_file_is_dropped_as_it_grows(void **state)
         assert_true(dropped == 0 || (uint64_t)advised_end == dropped);
     }
     assert_int_equal(advised, 32);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_are_dropped_at_a_distance),
-        cmocka_unit_test(a_large_file_is_dropped_as_it_grows),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/files/test_spare_connections.c - how large files divide the connections that are left. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "files/spare_connections.h"
+#include "lib/test.h"
 
 enum { CONNECTIONS = 32 };
 
@@ -37,7 +31,7 @@ static unsigned share_among(unsigned n, uint64_t bytes)
     return holders;
 }
 
-static void large_files_get_equal_shares_within_the_limit(void **state)
+TEST_WITH(large_files_get_equal_shares_within_the_limit, reset, NULL)
 {
     static const struct {
         const char *name;
@@ -61,9 +55,8 @@ static void large_files_get_equal_shares_within_the_limit(void **state)
     }
 }
 
-static void a_new_share_waits_for_the_surplus_requests_of_others(void **state)
+TEST_WITH(a_new_share_waits_for_the_surplus_requests_of_others, reset, NULL)
 {
-    (void)state;
     assert_int_equal(share_among(1, DC_GIB), 1);
     ranges.running = 31;
     assert_int_equal(share_among(2, DC_GIB), 2);
@@ -74,9 +67,8 @@ static void a_new_share_waits_for_the_surplus_requests_of_others(void **state)
     assert_int_equal(spare_connections_count_running(&spare), 15);
 }
 
-static void a_released_share_keeps_its_measurements(void **state)
+TEST_WITH(a_released_share_keeps_its_measurements, reset, NULL)
 {
-    (void)state;
     assert_int_equal(share_among(2, DC_GIB), 2);
     ranges.tuner.connections = 9;
     spare_connections_release_share(&spare, &files[0]);
@@ -84,15 +76,4 @@ static void a_released_share_keeps_its_measurements(void **state)
     assert_true(spare_connections_grant_share(&spare, &files[2], DC_GIB, CONNECTIONS - 2));
     assert_ptr_equal(spare.shares[0].holder, &files[2]);
     assert_int_equal(spare.shares[0].ranges->tuner.connections, 9);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(large_files_get_equal_shares_within_the_limit, reset),
-        cmocka_unit_test_setup(a_new_share_waits_for_the_surplus_requests_of_others, reset),
-        cmocka_unit_test_setup(a_released_share_keeps_its_measurements, reset),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

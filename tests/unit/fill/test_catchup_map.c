@@ -2,16 +2,11 @@
 /*
  * unit/fill/test_catchup_map.c - which data a follower has missed, and when it may be copied.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "fill/catchup_map.h"
+#include "lib/test.h"
 
 #define G (64 * DC_KIB)
 
@@ -60,11 +55,10 @@ static void takes_none(struct scene *s, uint64_t from)
     assert_false(catchup_take(&s->m, from, &off, &len));
 }
 
-static void follower_from_the_start_has_nothing_to_copy(void **state)
+TEST(follower_from_the_start_has_nothing_to_copy)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10 * G);
     joins(&s);
     assert_int_equal(s.m.left, 0);
@@ -73,11 +67,10 @@ static void follower_from_the_start_has_nothing_to_copy(void **state)
     scene_close(&s);
 }
 
-static void late_follower_copies_only_complete_granules(void **state)
+TEST(late_follower_copies_only_complete_granules)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10 * G + 512);
     written_add(&s.c, 0, 2 * G);
     written_add(&s.c, 4 * G, G / 2);
@@ -103,11 +96,10 @@ static void late_follower_copies_only_complete_granules(void **state)
     scene_close(&s);
 }
 
-static void missed_granules_are_copied_later(void **state)
+TEST(missed_granules_are_copied_later)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10 * G + 512);
     joins(&s);
     catchup_mark_missed(&s.m, 3 * G + 4096, G); /* parts of two granules */
@@ -130,11 +122,10 @@ static void missed_granules_are_copied_later(void **state)
 }
 
 /* The follower keeps its own earlier data, whatever the leader writes there. */
-static void data_of_an_earlier_run_is_not_copied(void **state)
+TEST(data_of_an_earlier_run_is_not_copied)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10 * G);
     written_add(&s.own, 0, 3 * G);
     written_add(&s.c, 0, G);
@@ -164,16 +155,4 @@ static void data_of_an_earlier_run_is_not_copied(void **state)
     catchup_record_written(&s.m, &s.c, 10 * G, &s.own);
     assert_int_equal(s.own.complete_bytes, 9 * G);
     scene_close(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(follower_from_the_start_has_nothing_to_copy),
-        cmocka_unit_test(late_follower_copies_only_complete_granules),
-        cmocka_unit_test(missed_granules_are_copied_later),
-        cmocka_unit_test(data_of_an_earlier_run_is_not_copied),
-    };
-
-    return cmocka_run_group_tests_name("missed", tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/fill/test_checkpoint.c - a saved digest contains only bytes that the target has. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "fill/state.h"
 #include "filter/filter.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 
 enum { HALF = 4096, BLOCK = 2 * HALF };
 
@@ -58,7 +53,7 @@ static uint64_t note_digest(struct dc_fill *f)
     return f->checkpoint.digest.at;
 }
 
-static void checkpoint_waits_for_hashed_bytes(void **state)
+TEST_WITH(checkpoint_waits_for_hashed_bytes, open_fill, close_fill)
 {
     struct dc_fill *f = *state;
 
@@ -72,7 +67,7 @@ static void checkpoint_waits_for_hashed_bytes(void **state)
     }
 }
 
-static void checkpoint_of_a_stream_does_not_wait(void **state)
+TEST_WITH(checkpoint_of_a_stream_does_not_wait, open_fill, close_fill)
 {
     struct dc_fill *f = *state;
 
@@ -81,7 +76,7 @@ static void checkpoint_of_a_stream_does_not_wait(void **state)
     assert_false(checkpoint_must_wait(f));
 }
 
-static void follower_saves_a_digest_only_after_catching_up(void **state)
+TEST_WITH(follower_saves_a_digest_only_after_catching_up, open_fill, close_fill)
 {
     static struct dc_fill follower;
     struct dc_fill *leader = follower.sharing.leader = *state;
@@ -96,18 +91,4 @@ static void follower_saves_a_digest_only_after_catching_up(void **state)
     assert_int_equal(note_digest(&follower), 0);
     leader->source.readers[0].zero_len = 0;
     assert_int_equal(note_digest(&follower), BLOCK);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(checkpoint_waits_for_hashed_bytes, open_fill,
-                                        close_fill),
-        cmocka_unit_test_setup_teardown(checkpoint_of_a_stream_does_not_wait, open_fill,
-                                        close_fill),
-        cmocka_unit_test_setup_teardown(follower_saves_a_digest_only_after_catching_up,
-                                        open_fill, close_fill),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* tests of fill/journal.h */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "fill/journal.h"
+#include "lib/test.h"
 
 static const struct journal full = {.source = "0123",
                                     .target = "disk 7:1",
@@ -51,13 +46,12 @@ static void assert_same(const struct journal *a, const struct journal *b)
         assert_string_equal(a->digest_state, b->digest_state);
 }
 
-static void journal_round_trips_through_text(void **state)
+TEST(journal_round_trips_through_text)
 {
     struct journal some = full, back = {0};
     struct dc_err err = {0};
     char *text = print(&full);
 
-    (void)state;
     assert_int_equal(journal_parse(text, &back, &err), 0);
     assert_same(&full, &back);
     journal_done(&back);
@@ -72,12 +66,11 @@ static void journal_round_trips_through_text(void **state)
     free(text);
 }
 
-static void any_changed_or_missing_byte_is_detected(void **state)
+TEST(any_changed_or_missing_byte_is_detected)
 {
     char *text = print(&full);
     size_t len = strlen(text);
 
-    (void)state;
     for (size_t i = 0; i + 1 < len; i++) {
         struct journal back = {0};
         struct dc_err err = {0};
@@ -95,7 +88,7 @@ static void any_changed_or_missing_byte_is_detected(void **state)
 }
 
 /* The checksums are right, but no fill would write these contents. */
-static void other_contents_are_refused(void **state)
+TEST(other_contents_are_refused)
 {
     static const char too_long[] =
         "{\"durable\": \"\", \"source\": \"0123456789012345678901234567890123456789"
@@ -103,7 +96,6 @@ static void other_contents_are_refused(void **state)
     const char *const bodies[] = {
         "", "{}", "[]", "{\"durable\": 7}", too_long, "{\"durable\": \"\", \"served\": -1}"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(bodies); i++) {
         struct journal back = {0};
         struct dc_err err = {0};
@@ -116,14 +108,13 @@ static void other_contents_are_refused(void **state)
     }
 }
 
-static void files_are_found_kept_and_removed(void **state)
+TEST(files_are_found_kept_and_removed)
 {
     char dir[] = "/tmp/decant-journal-XXXXXX", path[64], other[64];
     struct journal back = {0};
     struct dc_err err = {0};
     bool found = true;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/j", dir);
     snprintf(other, sizeof other, "%s/none/j", dir);
@@ -150,15 +141,4 @@ static void files_are_found_kept_and_removed(void **state)
     assert_non_null(strstr(err.msg, path));
     unlink(path);
     rmdir(dir);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(journal_round_trips_through_text),
-        cmocka_unit_test(any_changed_or_missing_byte_is_detected),
-        cmocka_unit_test(other_contents_are_refused),
-        cmocka_unit_test(files_are_found_kept_and_removed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

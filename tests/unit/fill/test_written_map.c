@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* tests of fill/written_map.h */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <stdlib.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "fill/written_map.h"
+#include "lib/test.h"
 
 #define G (64 * DC_KIB)
 
@@ -31,11 +26,10 @@ static void assert_text(const struct written_map *c, size_t most, const char *wa
     free(text);
 }
 
-static void granules_are_there_once_all_bytes_are(void **state)
+TEST(granules_are_there_once_all_bytes_are)
 {
     struct written_map c = open_of(3 * G + 100);
 
-    (void)state;
     assert_int_equal(c.n, 4);
     assert_text(&c, 9, "");
     written_add(&c, 0, G - 1);
@@ -58,12 +52,11 @@ static void granules_are_there_once_all_bytes_are(void **state)
     written_close(&c);
 }
 
-static void gaps_between_written_ranges_are_found(void **state)
+TEST(gaps_between_written_ranges_are_found)
 {
     struct written_map c = open_of(5 * G + 7);
     uint64_t off = 0, len = 0;
 
-    (void)state;
     assert_true(written_find_gap(&c, 0, &off, &len));
     assert_int_equal(off, 0);
     assert_int_equal(len, 5 * G + 7);
@@ -85,7 +78,7 @@ static void gaps_between_written_ranges_are_found(void **state)
     written_close(&c);
 }
 
-static void ranges_round_trip_through_text(void **state)
+TEST(ranges_round_trip_through_text)
 {
     static const char *const wrong[] = {"x",
                                         "0",
@@ -103,7 +96,6 @@ static void ranges_round_trip_through_text(void **state)
                                         "10000000000000000000+1"};
     struct written_map c = open_of(2 * G), back = open_of(2 * G);
 
-    (void)state;
     written_add(&c, G, G);
     char *text = written_format_ranges(&c, 9);
     assert_true(written_parse_ranges(&back, text));
@@ -120,7 +112,7 @@ static void ranges_round_trip_through_text(void **state)
     }
 }
 
-static void granule_size_follows_the_volume_size(void **state)
+TEST(granule_size_follows_the_volume_size)
 {
     static const struct {
         uint64_t size, covered;
@@ -136,7 +128,6 @@ static void granule_size_follows_the_volume_size(void **state)
         {UINT64_MAX, 32768 * DC_GIB, 64 * DC_MIB},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct written_map c = open_of(rows[i].size);
         uint64_t off = 0, len = 0;
@@ -156,12 +147,11 @@ static void granule_size_follows_the_volume_size(void **state)
  * A lookup must not scan past the requested range, because an image map does one for each
  * extent.
  */
-static void lookup_scans_only_the_requested_range(void **state)
+TEST(lookup_scans_only_the_requested_range)
 {
     struct written_map c = open_of(100 * DC_GIB);
     uint64_t looks = 0;
 
-    (void)state;
     for (uint64_t off = 0; off < c.size; off += c.granule, looks++) {
         uint64_t len = 4096;
 
@@ -180,12 +170,11 @@ static void lookup_scans_only_the_requested_range(void **state)
     written_close(&c);
 }
 
-static void map_round_trips_through_a_bitmap(void **state)
+TEST(map_round_trips_through_a_bitmap)
 {
     static const char *const wrong[] = {"", "f", "ff8", "ffg", "FF"};
     struct written_map c = open_of(5 * G + 7), back = open_of(5 * G + 7);
 
-    (void)state;
     written_add(&c, G, G);
     written_add(&c, 4 * G, G + 7);
     assert_int_equal(written_count_ranges(&c), 2);
@@ -200,17 +189,4 @@ static void map_round_trips_through_a_bitmap(void **state)
     assert_false(written_parse_bitmap(&back, "04")); /* a seventh granule */
     written_close(&back);
     written_close(&c);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(granules_are_there_once_all_bytes_are),
-        cmocka_unit_test(gaps_between_written_ranges_are_found),
-        cmocka_unit_test(ranges_round_trip_through_text),
-        cmocka_unit_test(granule_size_follows_the_volume_size),
-        cmocka_unit_test(lookup_scans_only_the_requested_range),
-        cmocka_unit_test(map_round_trips_through_a_bitmap),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

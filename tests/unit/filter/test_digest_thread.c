@@ -3,19 +3,14 @@
  * unit/filter/test_digest_thread.c - hashing on a thread: order, gaps, repeats and early exits.
  */
 #include "filter/digest_thread.h"
+#include "lib/test.h"
 
 #include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 
@@ -94,11 +89,10 @@ static struct dc_span take(struct digest_thread *h)
     return got;
 }
 
-static void digest_is_the_same_for_any_piece_size(void **state)
+TEST(digest_is_the_same_for_any_piece_size)
 {
     static const size_t piece[] = {1, 7, 4096, 100003, BYTES};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(piece); i++) {
         size_t len = piece[i] < 100 ? 2003 : BYTES, taken = 0;
         struct digest_thread *h = digest_thread_open("sha256");
@@ -122,7 +116,7 @@ static void digest_is_the_same_for_any_piece_size(void **state)
     }
 }
 
-static void only_contiguous_bytes_are_hashed(void **state)
+TEST(only_contiguous_bytes_are_hashed)
 {
     static const struct {
         const char *name;
@@ -136,7 +130,6 @@ static void only_contiguous_bytes_are_hashed(void **state)
     struct digest_thread *h = digest_thread_open("md5"), *now = digest_thread_open("md5");
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_span span = span_of(rows[i].off, rows[i].len);
 
@@ -151,7 +144,7 @@ static void only_contiguous_bytes_are_hashed(void **state)
     digest_thread_free(now);
 }
 
-static void holes_are_hashed_as_zeros(void **state)
+TEST(holes_are_hashed_as_zeros)
 {
     enum { HOLE = 1000000 };
     char *zeros = calloc(1, HOLE), want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
@@ -161,7 +154,6 @@ static void holes_are_hashed_as_zeros(void **state)
     struct dc_digest *d = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     digest_thread_add(h, &head);
     digest_thread_add(h, &hole);
     (void)take(h);
@@ -178,12 +170,11 @@ static void holes_are_hashed_as_zeros(void **state)
 }
 
 /* However far the thread has got, pieces that were not taken do not affect the digest. */
-static void dropped_pieces_do_not_affect_the_digest(void **state)
+TEST(dropped_pieces_do_not_affect_the_digest)
 {
     struct digest_thread *h = digest_thread_open("md5");
     size_t taken = 0;
 
-    (void)state;
     for (unsigned turn = 0; turn < 60; turn++) {
         for (size_t i = 0; i < SLOTS; i++) {
             const struct dc_span span = span_of(taken + i * 1000, 1000);
@@ -201,12 +192,11 @@ static void dropped_pieces_do_not_affect_the_digest(void **state)
 }
 
 /* Hashing this hole would take a minute. Neither a seek nor a close waits for it. */
-static void leaves_a_long_piece_at_once(void **state)
+TEST(leaves_a_long_piece_at_once)
 {
     const struct dc_span hole = {.kind = DC_SPAN_ZERO, .len = 100 * DC_GIB};
     struct digest_thread *h = digest_thread_open("md5");
 
-    (void)state;
     digest_thread_free(NULL);
     digest_thread_add(h, &hole);
     digest_thread_drop(h);
@@ -223,7 +213,7 @@ static void leaves_a_long_piece_at_once(void **state)
     }
 }
 
-static void digest_resumes_from_a_saved_state(void **state)
+TEST(digest_resumes_from_a_saved_state)
 {
     struct digest_thread *h = digest_thread_open("sha512"),
                          *other = digest_thread_open("sha512");
@@ -231,7 +221,6 @@ static void digest_resumes_from_a_saved_state(void **state)
     uint8_t saved[DC_DIGEST_STATE];
     struct dc_err err = {0};
 
-    (void)state;
     digest_thread_add(h, &first);
     (void)take(h);
     size_t len = dc_digest_save(digest_thread_state(h), saved);
@@ -246,12 +235,11 @@ static void digest_resumes_from_a_saved_state(void **state)
     digest_thread_free(other);
 }
 
-static void failure_to_start_is_reported(void **state)
+TEST(failure_to_start_is_reported)
 {
     struct digest_thread *h = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(digest_thread_new("crc", SLOTS, &deaf, &h, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
@@ -265,14 +253,5 @@ static void failure_to_start_is_reported(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(digest_is_the_same_for_any_piece_size),
-        cmocka_unit_test(only_contiguous_bytes_are_hashed),
-        cmocka_unit_test(holes_are_hashed_as_zeros),
-        cmocka_unit_test(dropped_pieces_do_not_affect_the_digest),
-        cmocka_unit_test(leaves_a_long_piece_at_once),
-        cmocka_unit_test(digest_resumes_from_a_saved_state),
-        cmocka_unit_test(failure_to_start_is_reported),
-    };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return t_run_tests(setup, NULL);
 }

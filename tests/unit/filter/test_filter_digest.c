@@ -3,20 +3,15 @@
  * unit/filter/test_filter_digest.c - the digest does not depend on kept buffers, seeks or
  * restarts.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/puller.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 enum { CAP = 4096, IMAGE = 20 * CAP + 77 };
@@ -77,13 +72,12 @@ static struct dc_stage *digest_open(struct dc_stage *up, const char *algorithm,
     return top;
 }
 
-static void digest_covers_all_bytes_that_pass(void **state)
+TEST(digest_covers_all_bytes_that_pass)
 {
     static const size_t fragment[] = {1, 7, CAP, 0}, len[] = {0, 1, CAP, 2 * CAP + 1, IMAGE};
     static const unsigned wait[] = {0, 2, 3}, keeps[] = {0, 1, 3, 8};
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (size_t i = 0; i < 4 * 5 * 3 * 4 * 2; i++) {
         const struct dc_source_memory m = {.data = image,
@@ -115,11 +109,10 @@ static void digest_covers_all_bytes_that_pass(void **state)
 }
 
 /* The stages are those of a fill: a second digest, zero detection, peek and blocks. */
-static void digest_works_among_other_stages(void **state)
+TEST(digest_works_among_other_stages)
 {
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (unsigned i = 0; i < 9 * 2; i++) {
         const struct dc_source_memory m = {
@@ -155,7 +148,7 @@ static void digest_works_among_other_stages(void **state)
 }
 
 /* Without kept buffers upstream, a hole fills a whole block or part of one. */
-static void holes_do_not_change_block_boundaries(void **state)
+TEST(holes_do_not_change_block_boundaries)
 {
     enum { BLOCK = CAP + CAP / 2 };
     const struct dc_source_memory m = {.data = image, .len = IMAGE};
@@ -164,7 +157,6 @@ static void holes_do_not_change_block_boundaries(void **state)
     struct dc_err err = {0};
     struct t_pulled got;
 
-    (void)state;
     assert_int_equal(dc_filter_zero_open(up, CAP / 8, BLOCK, &up, &err), 0);
     struct dc_stage *top = digest_open(up, "sha1", NULL);
     t_pull(top, &how, &got);
@@ -178,11 +170,10 @@ static void holes_do_not_change_block_boundaries(void **state)
 }
 
 /* Seeks away and back, as a reader of tables does. Data in flight is discarded. */
-static void digest_survives_seeks(void **state)
+TEST(digest_survives_seeks)
 {
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (unsigned i = 0; i < 9 * 4; i++) {
         const struct dc_source_memory m = {.data = image, .len = IMAGE, .keeps = i / 4};
@@ -227,7 +218,7 @@ static void digest_survives_seeks(void **state)
     t_ears_close(&ears);
 }
 
-static void a_gap_leaves_no_digest(void **state)
+TEST(a_gap_leaves_no_digest)
 {
     const struct dc_source_memory m = {.data = image, .len = IMAGE};
     struct dc_stage *top = digest_open(source_open(&m, NULL), "md5", NULL);
@@ -235,7 +226,6 @@ static void a_gap_leaves_no_digest(void **state)
     struct dc_err err = {0};
     struct t_pulled got;
 
-    (void)state;
     assert_int_equal(dc_stage_seek(top, CAP, UINT64_MAX, &err), 0);
     t_pull(top, &(struct t_puller){.cap = CAP, .spare = 1, .keep = true}, &got);
     assert_int_equal(got.last, DC_PULL_END);
@@ -249,11 +239,10 @@ static void a_gap_leaves_no_digest(void **state)
 /*
  * The state is saved at any point, also while the thread is ahead, and loaded into a new stage.
  */
-static void digest_resumes_in_a_later_run(void **state)
+TEST(digest_resumes_in_a_later_run)
 {
     static const char *const names[] = {"md5", "sha1", "sha256", "sha512"};
 
-    (void)state;
     for (unsigned i = 0; i < 4 * 20; i++) {
         const struct dc_source_memory m = {.data = image, .len = IMAGE, .keeps = i / 4 % 3};
         const char *name = names[i % 4];
@@ -286,11 +275,10 @@ static void digest_resumes_in_a_later_run(void **state)
     }
 }
 
-static void may_be_closed_at_any_time(void **state)
+TEST(may_be_closed_at_any_time)
 {
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (unsigned i = 0; i < 9 * 20; i++) {
         const struct dc_source_memory m = {
@@ -307,11 +295,10 @@ static void may_be_closed_at_any_time(void **state)
     t_ears_close(&ears);
 }
 
-static void upstream_failure_is_passed_on(void **state)
+TEST(upstream_failure_is_passed_on)
 {
     const struct dc_filter_faults faults = {.fail_at = 9 * CAP, .kind = DC_REMOTE};
 
-    (void)state;
     for (unsigned i = 0; i < 9 * 2; i++) {
         const struct dc_source_memory m = {.data = image, .len = IMAGE, .keeps = i / 2};
         struct dc_stage *broken = NULL;
@@ -329,13 +316,12 @@ static void upstream_failure_is_passed_on(void **state)
     }
 }
 
-static void unknown_algorithm_is_refused(void **state)
+TEST(unknown_algorithm_is_refused)
 {
     struct dc_stage *src = source_open(&(struct dc_source_memory){.data = ""}, NULL),
                     *top = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_filter_digest_open(src, "crc", NULL, (struct dc_waker){0}, &top, &err),
                      -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
@@ -344,16 +330,5 @@ static void unknown_algorithm_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(digest_covers_all_bytes_that_pass),
-        cmocka_unit_test(digest_works_among_other_stages),
-        cmocka_unit_test(holes_do_not_change_block_boundaries),
-        cmocka_unit_test(digest_survives_seeks),
-        cmocka_unit_test(a_gap_leaves_no_digest),
-        cmocka_unit_test(digest_resumes_in_a_later_run),
-        cmocka_unit_test(may_be_closed_at_any_time),
-        cmocka_unit_test(upstream_failure_is_passed_on),
-        cmocka_unit_test(unknown_algorithm_is_refused),
-    };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return t_run_tests(setup, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/filter/test_filters.c - peek, zero detection and faults over a memory source. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 enum { GRANULE = 64, BLOCK = 512 };
@@ -60,11 +55,10 @@ static size_t pull_all(struct dc_stage *top, char *out, char *map)
     }
 }
 
-static void peek_shows_the_head_and_passes_it_on(void **state)
+TEST(peek_shows_the_head_and_passes_it_on)
 {
     static const size_t want[] = {1, 4, 5, 6, 100};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(want); i++) {
         struct dc_stage *top = NULL;
         struct dc_err err = {0};
@@ -85,7 +79,7 @@ static void peek_shows_the_head_and_passes_it_on(void **state)
 }
 
 /* Each letter is a granule of the image: data or zeros. The map must come out the same. */
-static void runs_of_zeros_are_detected(void **state)
+TEST(runs_of_zeros_are_detected)
 {
     static const char *const maps[] = {
         "D",
@@ -102,7 +96,6 @@ static void runs_of_zeros_are_detected(void **state)
     };
     static const size_t cut[] = {0, 1, GRANULE - 1}; /* bytes missing from the last granule */
 
-    (void)state;
     for (size_t m = 0; m < DC_LEN(maps); m++) {
         for (size_t c = 0; c < DC_LEN(cut); c++) {
             size_t n = strlen(maps[m]), len = n * GRANULE - cut[c];
@@ -128,7 +121,7 @@ static void runs_of_zeros_are_detected(void **state)
 }
 
 /* Seeks into a partly delivered block, and past a buffered head. */
-static void seek_discards_buffered_data(void **state)
+TEST(seek_discards_buffered_data)
 {
     char image[4 * BLOCK] = {0}, borrowed[BLOCK];
     struct dc_stage *peek = NULL, *top = NULL;
@@ -137,7 +130,6 @@ static void seek_discards_buffered_data(void **state)
     const void *head = NULL;
     size_t len = 0;
 
-    (void)state;
     image[0] = 'a';
     memset(image + 2 * BLOCK, 'b', BLOCK);
     assert_int_equal(
@@ -165,7 +157,7 @@ static void seek_discards_buffered_data(void **state)
     dc_stage_close(top);
 }
 
-static void fault_filter_injects_the_configured_faults(void **state)
+TEST(fault_filter_injects_the_configured_faults)
 {
     const struct dc_filter_faults crumbs = {.fragment = 1, .wait_every = 2};
     const struct dc_filter_faults fail = {.fail_at = 3, .kind = DC_CORRUPT, .fragment = 1};
@@ -174,7 +166,6 @@ static void fault_filter_injects_the_configured_faults(void **state)
     char out[16];
     struct dc_span span = {.buf = out, .cap = sizeof out};
 
-    (void)state;
     assert_int_equal(dc_filter_fault_open(memory_open("hello", 5, 0, 0), &crumbs, &top, &err),
                      0);
     assert_int_equal(dc_stage_pull(top, &span, &err), DC_PULL_SPAN);
@@ -188,15 +179,4 @@ static void fault_filter_injects_the_configured_faults(void **state)
     assert_int_equal(dc_stage_pull(top, &span, &err), DC_PULL_FAIL);
     assert_int_equal(err.kind, DC_CORRUPT);
     dc_stage_close(top);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(peek_shows_the_head_and_passes_it_on),
-        cmocka_unit_test(runs_of_zeros_are_detected),
-        cmocka_unit_test(seek_discards_buffered_data),
-        cmocka_unit_test(fault_filter_injects_the_configured_faults),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_flat_images.c - VDI and VHD images: what is read of them, and what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "format/image_format.h"
 #include "lib/flat_make.h"
 #include "lib/image_read.h"
+#include "lib/test.h"
 
 static const char *const names[] = {
     [T_VDI] = "VDI", [T_VHD] = "VHD", [T_VHD_FIXED] = "fixed VHD"};
@@ -66,9 +61,8 @@ static const struct t_flat_ways layouts[] = {
     {.format = T_VHD, .blocks = "...."},
 };
 
-static void every_layout_is_read(void **state)
+TEST(every_layout_is_read)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(layouts); i++) {
         struct t_flat f;
 
@@ -79,11 +73,10 @@ static void every_layout_is_read(void **state)
 }
 
 /* More blocks than there is memory for a map: windows, for which a stream keeps the table. */
-static void large_maps_come_in_windows(void **state)
+TEST(large_maps_come_in_windows)
 {
     char blocks[6001];
 
-    (void)state;
     for (size_t i = 0; i + 1 < sizeof blocks; i++)
         blocks[i] = i % 2 ? '.' : (char)('a' + i % 26);
     blocks[sizeof blocks - 1] = '\0';
@@ -148,11 +141,10 @@ static const struct refusal {
     {T_VHD, 2048, 4, 14, "two blocks of the vhd image", DC_CORRUPT, false},
 };
 
-static void invalid_headers_are_refused(void **state)
+TEST(invalid_headers_are_refused)
 {
     static const struct t_image_ways options = {.threads = 1};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
         const struct t_flat_ways layout = {.format = r->format, .blocks = "abcdefgh"};
@@ -176,9 +168,8 @@ static void invalid_headers_are_refused(void **state)
 }
 
 /* Each length is read by range, and as a stream of unknown length. */
-static void truncated_files_are_refused(void **state)
+TEST(truncated_files_are_refused)
 {
-    (void)state;
     for (enum t_flat_format format = T_VDI; format <= T_VHD; format++) {
         const struct t_flat_ways layout = {.format = format, .blocks = "ab.c"};
         struct t_flat f;
@@ -200,7 +191,7 @@ static void truncated_files_are_refused(void **state)
 }
 
 /* Even a few bytes of the header are handled. */
-static void truncated_header_is_explained(void **state)
+TEST(truncated_header_is_explained)
 {
     static const struct {
         size_t len;
@@ -211,7 +202,6 @@ static void truncated_header_is_explained(void **state)
         {1536, "the block table of the VHD image ends at 2080"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct t_flat_ways layout = {.format = T_VHD, .blocks = "abcdefgh"};
         const struct dc_image_format *format = dc_image_format_find("vhd");
@@ -230,7 +220,7 @@ static void truncated_header_is_explained(void **state)
 }
 
 /* The last part of a split zip can only be recognised by its end. */
-static void last_part_of_a_split_zip_is_refused(void **state)
+TEST(last_part_of_a_split_zip_is_refused)
 {
     static const struct {
         const char *name;
@@ -245,7 +235,6 @@ static void last_part_of_a_split_zip_is_refused(void **state)
     };
     const struct dc_image_format *format = dc_image_format_guess_by_size(100001, true);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         uint8_t tail[DC_IMAGE_TAIL_BYTES] = {0}, *end = tail + sizeof tail - cases[i].at;
         struct dc_image_head head = {.format = format};
@@ -264,7 +253,7 @@ static void last_part_of_a_split_zip_is_refused(void **state)
 }
 
 /* A fixed VHD: what its last bytes say, and what is no footer of this file. */
-static void fixed_vhd_is_recognised_by_its_footer(void **state)
+TEST(fixed_vhd_is_recognised_by_its_footer)
 {
     static const struct {
         const char *name;
@@ -284,7 +273,6 @@ static void fixed_vhd_is_recognised_by_its_footer(void **state)
         {"a geometry larger than the file", 56, 25, 2, false, true, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct t_flat_ways layout = {
             .format = T_VHD_FIXED, .blocks = "a.b", .by_geometry = cases[i].by_geometry};
@@ -305,19 +293,4 @@ static void fixed_vhd_is_recognised_by_its_footer(void **state)
             fail_msg("%s: %d bytes", cases[i].name, (int)head.virtual_bytes);
         t_flat_free(&f);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_layout_is_read),
-        cmocka_unit_test(large_maps_come_in_windows),
-        cmocka_unit_test(invalid_headers_are_refused),
-        cmocka_unit_test(truncated_files_are_refused),
-        cmocka_unit_test(fixed_vhd_is_recognised_by_its_footer),
-        cmocka_unit_test(truncated_header_is_explained),
-        cmocka_unit_test(last_part_of_a_split_zip_is_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

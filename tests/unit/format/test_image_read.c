@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_image_read.c - constructed qcow2 layouts, in every way of reading. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "lib/image_read.h"
 #include "lib/qcow2_make.h"
+#include "lib/test.h"
 
 static void same(const struct t_qcow2 *q, const struct t_image_ways *options, const char *what)
 {
@@ -47,12 +42,11 @@ static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
     }
 }
 
-static void clusters_in_any_order_are_read(void **state)
+TEST(clusters_in_any_order_are_read)
 {
     static const uint8_t order[] = {7, 3, 4, 5, 0, 9, 1, 14, 2, 15, 13, 12};
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 14, false, 16 << 14);
     for (unsigned i = 0; i < DC_LEN(order); i++) {
         (void)t_qcow2_alloc(&q, i % 3 == 2 ? 70 : i % 2);
@@ -63,11 +57,10 @@ static void clusters_in_any_order_are_read(void **state)
     t_qcow2_free(&q);
 }
 
-static void small_clusters_are_gathered_into_blocks(void **state)
+TEST(small_clusters_are_gathered_into_blocks)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 9, false, 512 * 201 - 100);
     for (unsigned i = 0; i < 200; i++) {
         if (i * 7 % 5 == 2 || i * 11 % 7 == 1)
@@ -84,11 +77,10 @@ static void small_clusters_are_gathered_into_blocks(void **state)
 }
 
 /* The compressed clusters are tiny, and their guest offsets are in any order. */
-static void compressed_clusters_may_share_a_sector(void **state)
+TEST(compressed_clusters_may_share_a_sector)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 12, false, 512 * 4096 - 99);
     (void)t_qcow2_entry(&q, 0);
     uint64_t at = t_qcow2_alloc(&q, 1) + 17;
@@ -108,11 +100,10 @@ static void compressed_clusters_may_share_a_sector(void **state)
     t_qcow2_free(&q);
 }
 
-static void compressed_cluster_may_be_referenced_many_times(void **state)
+TEST(compressed_cluster_may_be_referenced_many_times)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 40 << 16);
     (void)t_qcow2_packed(&q, 0, t_qcow2_alloc(&q, 1) + 4711, 3);
     for (unsigned i = 1; i < 40; i += 2) {
@@ -125,11 +116,10 @@ static void compressed_cluster_may_be_referenced_many_times(void **state)
     t_qcow2_free(&q);
 }
 
-static void damaged_compressed_cluster_is_reported_with_its_offset(void **state)
+TEST(damaged_compressed_cluster_is_reported_with_its_offset)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 40 << 16);
     (void)t_qcow2_entry(&q, 0);
     uint64_t at = t_qcow2_alloc(&q, 1);
@@ -149,11 +139,10 @@ static void damaged_compressed_cluster_is_reported_with_its_offset(void **state)
     t_qcow2_free(&q);
 }
 
-static void small_memory_limit_reads_the_image_in_windows(void **state)
+TEST(small_memory_limit_reads_the_image_in_windows)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 9, false, 8000 * 512);
     for (unsigned i = 0; i < 8000; i += 2)
         (void)t_qcow2_entry(&q, i);
@@ -186,11 +175,10 @@ static bool durable(void *arg, uint64_t off, uint64_t *ret_len)
     return end == 300000;
 }
 
-static void durable_ranges_are_skipped(void **state)
+TEST(durable_ranges_are_skipped)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 60 << 16);
     for (unsigned i = 0; i < 20; i++)
         t_qcow2_data(&q, i + 7, t_qcow2_alloc(&q, 1), i);
@@ -232,7 +220,7 @@ static bool durable_between(void *arg, uint64_t off, uint64_t *ret_len)
 }
 
 /* Durable data is skipped even if there is no memory to split each extent in two. */
-static void durable_data_is_skipped_with_little_memory(void **state)
+TEST(durable_data_is_skipped_with_little_memory)
 {
     const struct t_image_ways options = {
         .durable = durable_between, .memory = 1 << 16, .block = 4096};
@@ -240,7 +228,6 @@ static void durable_data_is_skipped_with_little_memory(void **state)
     struct dc_err err = {0};
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 12, false, (13 * 600) << 12);
     for (unsigned i = 0; i < 600; i++)
         t_qcow2_data(&q, 13 * i, t_qcow2_alloc(&q, 2), i);
@@ -254,11 +241,10 @@ static void durable_data_is_skipped_with_little_memory(void **state)
     t_qcow2_free(&q);
 }
 
-static void single_pass_reads_each_byte_once_or_fails(void **state)
+TEST(single_pass_reads_each_byte_once_or_fails)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 60 << 16);
     for (unsigned i = 0; i < 20; i++)
         t_qcow2_data(&q, i * 3 % 20, t_qcow2_alloc(&q, 1 + i % 2 * 20), i);
@@ -290,7 +276,7 @@ static void single_pass_reads_each_byte_once_or_fails(void **state)
 }
 
 /* However the clusters lie and however small the memory is, the file is read once. */
-static void shuffled_clusters_are_read_once(void **state)
+TEST(shuffled_clusters_are_read_once)
 {
     enum { N = 4096, LITTLE = 65536 };
     const struct t_image_ways options = {.block = 4096, .memory = LITTLE};
@@ -298,7 +284,6 @@ static void shuffled_clusters_are_read_once(void **state)
     struct dc_err err = {0};
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 12, false, (uint64_t)N << 12);
     for (unsigned i = 0; i < N; i++) {
         unsigned at = i * 1237 % N;
@@ -312,22 +297,4 @@ static void shuffled_clusters_are_read_once(void **state)
     assert_true(got.pulled < q.len + q.len / 8); /* and the tables for each window */
     free(got.bytes);
     t_qcow2_free(&q);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clusters_in_any_order_are_read),
-        cmocka_unit_test(small_clusters_are_gathered_into_blocks),
-        cmocka_unit_test(compressed_clusters_may_share_a_sector),
-        cmocka_unit_test(compressed_cluster_may_be_referenced_many_times),
-        cmocka_unit_test(damaged_compressed_cluster_is_reported_with_its_offset),
-        cmocka_unit_test(small_memory_limit_reads_the_image_in_windows),
-        cmocka_unit_test(durable_ranges_are_skipped),
-        cmocka_unit_test(durable_data_is_skipped_with_little_memory),
-        cmocka_unit_test(single_pass_reads_each_byte_once_or_fails),
-        cmocka_unit_test(shuffled_clusters_are_read_once),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_magic.c - formats by their first bytes, and what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "format/format.h"
+#include "lib/test.h"
 
 static const struct row {
     const char *name;
@@ -82,9 +77,8 @@ static const struct row {
     {"html", 0, 11, "\xef\xbb\xbf \r\n<html", DC_BAD_INPUT, "web page"},
 };
 
-static void formats_are_recognised_by_their_magic(void **state)
+TEST(formats_are_recognised_by_their_magic)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_source_info info = {.served_bytes = 4711};
         struct dc_err err = {0};
@@ -108,12 +102,11 @@ static void formats_are_recognised_by_their_magic(void **state)
 }
 
 /* One in 2000 encrypted disks begins with a header of zlib. */
-static void noise_is_no_zlib(void **state)
+TEST(noise_is_no_zlib)
 {
     uint8_t head[4096] = {0x78, 0x9c};
     uint32_t n = 1;
 
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         struct dc_source_info info = {0};
 
@@ -124,12 +117,11 @@ static void noise_is_no_zlib(void **state)
     }
 }
 
-static void old_tars_are_no_disk(void **state)
+TEST(old_tars_are_no_disk)
 {
     struct dc_source_info info = {0};
     char head[DC_MAGIC_BYTES] = "a";
 
-    (void)state;
     memcpy(head + 148, "000541\0 ", 8); /* 'a' and 8 blanks */
     dc_format_recognise(head, sizeof head, &info);
     assert_string_equal(info.format, "tar");
@@ -138,7 +130,7 @@ static void old_tars_are_no_disk(void **state)
     assert_string_equal(info.format, "raw");
 }
 
-static void text_is_no_disk(void **state)
+TEST(text_is_no_disk)
 {
     static const struct {
         const char *text;
@@ -156,7 +148,6 @@ static void text_is_no_disk(void **state)
         {"latin \xe9 or random", 17, "raw"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows2); i++) {
         struct dc_source_info info = {0};
         struct dc_err err = {0};
@@ -168,12 +159,11 @@ static void text_is_no_disk(void **state)
     }
 }
 
-static void qcow2_header_gives_the_virtual_size(void **state)
+TEST(qcow2_header_gives_the_virtual_size)
 {
     struct dc_source_info info = {.served_bytes = 100};
     char head[DC_MAGIC_BYTES] = "QFI\xfb\0\0\0\3";
 
-    (void)state;
     head[27] = 1;
     head[31] = 5;
     dc_format_recognise(head, sizeof head, &info);
@@ -182,27 +172,13 @@ static void qcow2_header_gives_the_virtual_size(void **state)
     assert_int_equal(info.virtual_bytes, 0);
 }
 
-static void empty_source_is_refused(void **state)
+TEST(empty_source_is_refused)
 {
     struct dc_source_info info = {0};
     struct dc_err err = {0};
 
-    (void)state;
     dc_format_recognise("", 0, &info);
     assert_string_equal(info.format, "raw");
     assert_int_equal(dc_format_check(&info, "", 0, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats_are_recognised_by_their_magic),
-        cmocka_unit_test(old_tars_are_no_disk),
-        cmocka_unit_test(text_is_no_disk),
-        cmocka_unit_test(qcow2_header_gives_the_virtual_size),
-        cmocka_unit_test(empty_source_is_refused),
-        cmocka_unit_test(noise_is_no_zlib),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

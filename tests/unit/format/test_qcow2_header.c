@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_qcow2_header.c - valid and invalid qcow2 headers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "format/qcow2.h"
 #include "lib/qcow2_make.h"
+#include "lib/test.h"
 
 static int check(const struct t_qcow2 *q, struct dc_qcow2_header *h, struct dc_err *err)
 {
@@ -20,9 +15,8 @@ static int check(const struct t_qcow2 *q, struct dc_qcow2_header *h, struct dc_e
     return dc_qcow2_check(h, q->len, err);
 }
 
-static void valid_headers_are_accepted(void **state)
+TEST(valid_headers_are_accepted)
 {
-    (void)state;
     for (unsigned version = 2; version <= 3; version++) {
         for (unsigned bits = 9; bits <= 21; bits++) {
             struct dc_qcow2_header h;
@@ -74,9 +68,8 @@ static const struct refusal {
     {"header length of 65544 bytes", 3, 100, 4, 65544, DC_CORRUPT},
 };
 
-static void invalid_headers_are_refused(void **state)
+TEST(invalid_headers_are_refused)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
         struct dc_qcow2_header h;
@@ -95,7 +88,7 @@ static void invalid_headers_are_refused(void **state)
     }
 }
 
-static void irrelevant_header_fields_are_ignored(void **state)
+TEST(irrelevant_header_fields_are_ignored)
 {
     static const struct {
         unsigned at;
@@ -109,7 +102,6 @@ static void irrelevant_header_fields_are_ignored(void **state)
         {88, UINT64_MAX & ~2ull} /* all autoclear features but raw external data */
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(set); i++) {
         struct dc_qcow2_header h;
         struct t_qcow2 q;
@@ -122,13 +114,12 @@ static void irrelevant_header_fields_are_ignored(void **state)
     }
 }
 
-static void errors_quote_feature_and_backing_file_names(void **state)
+TEST(errors_quote_feature_and_backing_file_names)
 {
     struct dc_qcow2_header h;
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 1 << 20);
     t_qcow2_put32(&q, 104, 0x6803f857); /* feature name table */
     t_qcow2_put32(&q, 108, 96);
@@ -163,13 +154,12 @@ static void errors_quote_feature_and_backing_file_names(void **state)
     t_qcow2_free(&q);
 }
 
-static void compression_type_must_match_its_feature_bit(void **state)
+TEST(compression_type_must_match_its_feature_bit)
 {
     struct dc_qcow2_header h;
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, 1 << 20);
     t_qcow2_put32(&q, 100, 112);
     q.file[104] = 1;
@@ -194,11 +184,10 @@ static void compression_type_must_match_its_feature_bit(void **state)
     t_qcow2_free(&q);
 }
 
-static void truncated_header_is_handled_safely(void **state)
+TEST(truncated_header_is_handled_safely)
 {
     struct t_qcow2 q;
 
-    (void)state;
     t_qcow2_new(&q, 3, 9, false, 1 << 20);
     for (size_t len = 0; len < 512; len++) {
         uint8_t head[512];
@@ -209,18 +198,4 @@ static void truncated_header_is_handled_safely(void **state)
         assert_int_equal(dc_qcow2_parse(head + (512 - len), len, &h, &err), len < 104 ? -1 : 0);
     }
     t_qcow2_free(&q);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(valid_headers_are_accepted),
-        cmocka_unit_test(invalid_headers_are_refused),
-        cmocka_unit_test(irrelevant_header_fields_are_ignored),
-        cmocka_unit_test(errors_quote_feature_and_backing_file_names),
-        cmocka_unit_test(compression_type_must_match_its_feature_bit),
-        cmocka_unit_test(truncated_header_is_handled_safely),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,20 +3,15 @@
  * unit/format/test_qcow2_stream.c - qcow2 images as streams: which data is spilled, and which
  * images are refused.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <sys/vfs.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/image_read.h"
 #include "lib/qcow2_make.h"
+#include "lib/test.h"
 
 enum { BITS = 12, CLUSTER = 1 << BITS, CLUSTERS = 1200, TABLE = CLUSTER / 8 };
 
@@ -48,36 +43,16 @@ static int reads(const struct t_qcow2 *q, uint64_t spill, size_t memory, struct 
 }
 
 /* The header, the L1 table and three L2 tables are spilled. */
-static void ordered_image_spills_only_its_tables(void **state)
+TEST(ordered_image_spills_only_its_tables)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     in_order(&q);
     assert_int_equal(reads(&q, 5 * CLUSTER, 0, &err), 0);
     assert_int_equal(reads(&q, 4 * CLUSTER, 0, &err), -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
     assert_non_null(strstr(err.msg, "more than 16384 bytes of temporary space in /"));
-    t_qcow2_free(&q);
-}
-
-/* Clusters in any order behind their tables, and little memory: nothing but the tables waits. */
-static void scattered_clusters_after_their_tables_are_not_spilled(void **state)
-{
-    struct t_qcow2 q;
-    struct dc_err err;
-
-    (void)state;
-    t_qcow2_new(&q, 3, BITS, false, (uint64_t)CLUSTERS << BITS);
-    for (unsigned i = 0; i < CLUSTERS; i += TABLE)
-        (void)t_qcow2_entry(&q, i);
-    for (unsigned i = 0; i < CLUSTERS; i++) {
-        unsigned at = i * 7919 % CLUSTERS;
-
-        t_qcow2_data(&q, at, t_qcow2_alloc(&q, 1), at + 1);
-    }
-    assert_int_equal(reads(&q, 5 * CLUSTER, 4096, &err), 0);
     t_qcow2_free(&q);
 }
 
@@ -97,57 +72,40 @@ static void packed_in_order(struct t_qcow2 *q)
     }
 }
 
-/* Only the tables and the last sector of each cluster are spilled. */
-static void compressed_image_spills_little(void **state)
+TEST(image_is_read_without_memory_for_its_tables)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
-    packed_in_order(&q);
-    assert_true(q.len > 16 << 16);
-    assert_int_equal(reads(&q, 5 << 16, 0, &err), 0);
-    assert_int_equal(reads(&q, 0, 64, &err), 0);
-    assert_int_equal(reads(&q, 0, 2048, &err), 0);
-    t_qcow2_free(&q);
-}
-
-/* A compressed cluster with two references is read twice, and a damaged one is explained. */
-static void shared_or_damaged_compressed_clusters_are_handled(void **state)
-{
-    struct t_qcow2 q;
-    struct dc_err err;
-
-    (void)state;
-    packed_in_order(&q);
-    uint64_t entry = t_qcow2_get64(&q, t_qcow2_entry(&q, 7));
-    t_qcow2_put64(&q, t_qcow2_entry(&q, 120), entry);
-    memcpy(q.volume + (120 << 16), q.volume + (7 << 16), 1 << 16);
-    assert_int_equal(reads(&q, 0, 0, &err), 0);
-    memset(q.file + (entry & 0xffffffffffff) + 5, 0xff, 300);
-    assert_int_equal(reads(&q, 0, 0, &err), -1);
-    assert_int_equal(err.kind, DC_CORRUPT);
-    t_qcow2_free(&q);
-}
-
-static void image_is_read_without_memory_for_its_tables(void **state)
-{
-    struct t_qcow2 q;
-    struct dc_err err;
-
-    (void)state;
     in_order(&q);
     assert_int_equal(reads(&q, 0, 64, &err), 0);
     assert_int_equal(reads(&q, 0, 4096, &err), 0);
     t_qcow2_free(&q);
 }
 
-static void data_before_its_tables_is_spilled(void **state)
+/* Clusters in any order behind their tables, and little memory: nothing but the tables waits. */
+TEST(scattered_clusters_after_their_tables_are_not_spilled)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
+    t_qcow2_new(&q, 3, BITS, false, (uint64_t)CLUSTERS << BITS);
+    for (unsigned i = 0; i < CLUSTERS; i += TABLE)
+        (void)t_qcow2_entry(&q, i);
+    for (unsigned i = 0; i < CLUSTERS; i++) {
+        unsigned at = i * 7919 % CLUSTERS;
+
+        t_qcow2_data(&q, at, t_qcow2_alloc(&q, 1), at + 1);
+    }
+    assert_int_equal(reads(&q, 5 * CLUSTER, 4096, &err), 0);
+    t_qcow2_free(&q);
+}
+
+TEST(data_before_its_tables_is_spilled)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
     in_order(&q);
     for (unsigned i = 0; i < CLUSTERS; i += TABLE) {
         uint64_t to = t_qcow2_alloc(&q, 1), from = t_qcow2_entry(&q, i);
@@ -173,12 +131,24 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
     return 0;
 }
 
-static void large_spill_file_leaves_the_last_space_to_small_ones(void **state)
+TEST(l1_table_may_come_last)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    in_order(&q);
+    uint64_t l1 = t_qcow2_alloc(&q, 1);
+    memcpy(q.file + l1, q.file + q.l1, CLUSTER);
+    t_qcow2_put64(&q, 40, l1);
+    assert_int_equal(reads(&q, 0, 0, &err), 0);
+    t_qcow2_free(&q);
+}
+
+TEST(large_spill_file_leaves_the_last_space_to_small_ones)
 {
     struct t_qcow2 small, large;
     struct dc_err err;
 
-    (void)state;
     in_order(&small);
     in_order(&large);
     uint64_t l1 = t_qcow2_alloc(&large, 1);
@@ -193,27 +163,12 @@ static void large_spill_file_leaves_the_last_space_to_small_ones(void **state)
     t_qcow2_free(&large);
 }
 
-static void l1_table_may_come_last(void **state)
-{
-    struct t_qcow2 q;
-    struct dc_err err;
-
-    (void)state;
-    in_order(&q);
-    uint64_t l1 = t_qcow2_alloc(&q, 1);
-    memcpy(q.file + l1, q.file + q.l1, CLUSTER);
-    t_qcow2_put64(&q, 40, l1);
-    assert_int_equal(reads(&q, 0, 0, &err), 0);
-    t_qcow2_free(&q);
-}
-
 /* Data that went to the sink cannot be read again. That must be an error, never zeros. */
-static void cluster_referenced_twice_is_refused(void **state)
+TEST(cluster_referenced_twice_is_refused)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     in_order(&q);
     uint64_t host = t_qcow2_get64(&q, t_qcow2_entry(&q, 4));
     t_qcow2_put64(&q, t_qcow2_entry(&q, 1100), host); /* one cluster of data for two places */
@@ -236,12 +191,11 @@ static void cluster_referenced_twice_is_refused(void **state)
     t_qcow2_free(&q);
 }
 
-static void truncated_stream_is_refused(void **state)
+TEST(truncated_stream_is_refused)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     in_order(&q);
     for (size_t len = q.len - 1; len > 2 * CLUSTER; len -= len / 7) {
         q.len = len;
@@ -251,14 +205,13 @@ static void truncated_stream_is_refused(void **state)
     t_qcow2_free(&q);
 }
 
-static void missing_temporary_directory_is_reported(void **state)
+TEST(missing_temporary_directory_is_reported)
 {
     struct t_qcow2 q;
     struct dc_err err;
     const char *tmp = getenv("TMPDIR");
     char *old = tmp ? strdup(tmp) : NULL;
 
-    (void)state;
     in_order(&q);
     setenv("TMPDIR", "/nowhere/at/all", 1);
     assert_int_equal(reads(&q, 0, 0, &err), -1);
@@ -271,21 +224,33 @@ static void missing_temporary_directory_is_reported(void **state)
     t_qcow2_free(&q);
 }
 
-int main(void)
+/* Only the tables and the last sector of each cluster are spilled. */
+TEST(compressed_image_spills_little)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ordered_image_spills_only_its_tables),
-        cmocka_unit_test(image_is_read_without_memory_for_its_tables),
-        cmocka_unit_test(scattered_clusters_after_their_tables_are_not_spilled),
-        cmocka_unit_test(data_before_its_tables_is_spilled),
-        cmocka_unit_test(l1_table_may_come_last),
-        cmocka_unit_test(large_spill_file_leaves_the_last_space_to_small_ones),
-        cmocka_unit_test(cluster_referenced_twice_is_refused),
-        cmocka_unit_test(truncated_stream_is_refused),
-        cmocka_unit_test(missing_temporary_directory_is_reported),
-        cmocka_unit_test(compressed_image_spills_little),
-        cmocka_unit_test(shared_or_damaged_compressed_clusters_are_handled),
-    };
+    struct t_qcow2 q;
+    struct dc_err err;
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    packed_in_order(&q);
+    assert_true(q.len > 16 << 16);
+    assert_int_equal(reads(&q, 5 << 16, 0, &err), 0);
+    assert_int_equal(reads(&q, 0, 64, &err), 0);
+    assert_int_equal(reads(&q, 0, 2048, &err), 0);
+    t_qcow2_free(&q);
+}
+
+/* A compressed cluster with two references is read twice, and a damaged one is explained. */
+TEST(shared_or_damaged_compressed_clusters_are_handled)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    packed_in_order(&q);
+    uint64_t entry = t_qcow2_get64(&q, t_qcow2_entry(&q, 7));
+    t_qcow2_put64(&q, t_qcow2_entry(&q, 120), entry);
+    memcpy(q.volume + (120 << 16), q.volume + (7 << 16), 1 << 16);
+    assert_int_equal(reads(&q, 0, 0, &err), 0);
+    memset(q.file + (entry & 0xffffffffffff) + 5, 0xff, 300);
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_int_equal(err.kind, DC_CORRUPT);
+    t_qcow2_free(&q);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_qcow2_tables.c - constructed L1 and L2 tables, valid and invalid. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decant/stage.h"
 #include "lib/image_read.h"
 #include "lib/qcow2_make.h"
+#include "lib/test.h"
 
 #define CLUSTER (4 * DC_KIB)
 
@@ -78,9 +73,8 @@ static const struct refusal {
     {"compressed cluster for volume offset 4096", L2_1, T_QCOW2_PACKED | 100, DC_CORRUPT},
 };
 
-static void invalid_table_entries_are_refused(void **state)
+TEST(invalid_table_entries_are_refused)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
         struct t_qcow2 q;
@@ -102,7 +96,7 @@ static void invalid_table_entries_are_refused(void **state)
  * The zero flag needs version 3, and is not valid in extended entries, whose bitmap has its own
  * rules.
  */
-static void entry_flags_depend_on_the_version(void **state)
+TEST(entry_flags_depend_on_the_version)
 {
     static const struct {
         unsigned version;
@@ -117,7 +111,6 @@ static void entry_flags_depend_on_the_version(void **state)
         {3, true, T_QCOW2_PACKED | 1 << 14, 1, "reserved bits"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_qcow2 q;
         struct dc_err err;
@@ -137,12 +130,11 @@ static void entry_flags_depend_on_the_version(void **state)
 }
 
 /* With 512-byte clusters, a compressed entry has room for offsets that are too large. */
-static void oversized_compressed_offset_is_refused(void **state)
+TEST(oversized_compressed_offset_is_refused)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     t_qcow2_new(&q, 3, 9, false, 4096);
     t_qcow2_put64(&q, t_qcow2_entry(&q, 0), T_QCOW2_PACKED | 1ull << 56);
     assert_int_equal(reads(&q, &err), -1);
@@ -150,12 +142,11 @@ static void oversized_compressed_offset_is_refused(void **state)
     t_qcow2_free(&q);
 }
 
-static void unusual_but_valid_entries_are_accepted(void **state)
+TEST(unusual_but_valid_entries_are_accepted)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     usual(&q);
     assert_int_equal(reads(&q, &err), 0);
 
@@ -191,14 +182,13 @@ static void unusual_but_valid_entries_are_accepted(void **state)
     t_qcow2_free(&q);
 }
 
-static void every_subcluster_pattern_is_read(void **state)
+TEST(every_subcluster_pattern_is_read)
 {
     static const uint32_t patterns[] = {0,          1,          0x80000000, 0x55555555,
                                         0xaaaaaaaa, 0x0ff00ff0, 0x7fffffff, UINT32_MAX};
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     for (unsigned bits = 14; bits <= 16; bits++) {
         t_qcow2_new(&q, 3, bits, true, (9ull << bits) - 700);
         for (unsigned i = 0; i < DC_LEN(patterns); i++)
@@ -210,12 +200,11 @@ static void every_subcluster_pattern_is_read(void **state)
 }
 
 /* A table of 2^22 entries for a volume that needs one of them costs nothing. */
-static void oversized_l1_table_is_accepted(void **state)
+TEST(oversized_l1_table_is_accepted)
 {
     struct t_qcow2 q;
     struct dc_err err;
 
-    (void)state;
     t_qcow2_new(&q, 3, 16, false, DC_MIB);
     t_qcow2_data(&q, 3, t_qcow2_alloc(&q, 1), 5);
     uint64_t l1 = t_qcow2_alloc(&q, 512), old = t_qcow2_get64(&q, q.l1);
@@ -238,11 +227,10 @@ int __wrap_dc_stage_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct
 }
 
 /* Small clusters need thousands of tables, each followed by space for its data. */
-static void thousands_of_tables_need_few_seeks(void **state)
+TEST(thousands_of_tables_need_few_seeks)
 {
     enum { TABLES = 512 };
 
-    (void)state;
     for (unsigned bits = 9; bits <= 10; bits++) {
         const uint64_t covers = (1ull << bits) / 8;
         const struct t_image_ways options = {
@@ -263,19 +251,4 @@ static void thousands_of_tables_need_few_seeks(void **state)
         free(got.bytes);
         t_qcow2_free(&q);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(invalid_table_entries_are_refused),
-        cmocka_unit_test(entry_flags_depend_on_the_version),
-        cmocka_unit_test(oversized_compressed_offset_is_refused),
-        cmocka_unit_test(unusual_but_valid_entries_are_accepted),
-        cmocka_unit_test(every_subcluster_pattern_is_read),
-        cmocka_unit_test(oversized_l1_table_is_accepted),
-        cmocka_unit_test(thousands_of_tables_need_few_seeks),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

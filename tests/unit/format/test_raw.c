@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_raw.c - any pieces and pauses become whole blocks. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/puller.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 enum { BLOCK = 4096 };
@@ -62,7 +57,7 @@ static void gather(const char *image, const struct dc_source_memory *m,
     t_pull_end(&got);
 }
 
-static void fragments_are_gathered_into_blocks(void **state)
+TEST(fragments_are_gathered_into_blocks)
 {
     static const size_t size[] = {
         0, 1, BLOCK - 1, BLOCK, BLOCK + 1, 3 * BLOCK + 7, 12 * BLOCK, 12 * BLOCK + 1};
@@ -72,7 +67,6 @@ static void fragments_are_gathered_into_blocks(void **state)
     static char image[13 * BLOCK];
     struct t_ears ears;
 
-    (void)state;
     t_ears_open(&ears);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 7 + i / 251 + 1);
@@ -94,11 +88,10 @@ static void fragments_are_gathered_into_blocks(void **state)
 }
 
 /* The peeked head arrives as a separate piece. */
-static void blocks_stay_aligned_after_a_peek(void **state)
+TEST(blocks_stay_aligned_after_a_peek)
 {
     static char image[10 * BLOCK + 9];
 
-    (void)state;
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 7 + i / 251 + 1);
     for (unsigned keeps = 0; keeps <= 8; keeps++) {
@@ -125,12 +118,11 @@ static void blocks_stay_aligned_after_a_peek(void **state)
 }
 
 /* Holes that do not start at a block boundary become data. */
-static void aligned_holes_are_passed_on_as_holes(void **state)
+TEST(aligned_holes_are_passed_on_as_holes)
 {
     enum { LARGE = 4 * BLOCK };
     static char image[20 * BLOCK + 100];
 
-    (void)state;
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = i / BLOCK % 4 == 3 || i / BLOCK > 12 ? 0 : 'x';
     for (unsigned row = 0; row < 2 * 5; row++) {
@@ -172,7 +164,7 @@ static void crooked_close(struct dc_stage *st)
     (void)st;
 }
 
-static void misbehaving_stage_is_named_in_the_error(void **state)
+TEST(misbehaving_stage_is_named_in_the_error)
 {
     static const struct dc_stage_ops ops = {
         .name = "crooked", .pull = crooked_pull, .close = crooked_close};
@@ -180,7 +172,6 @@ static void misbehaving_stage_is_named_in_the_error(void **state)
     struct dc_err err = {0};
     struct t_pulled got;
 
-    (void)state;
     assert_int_equal(dc_format_raw_open(&st, BLOCK, &top, &err), 0);
     t_pull(top, &(struct t_puller){.cap = BLOCK, .spare = 1, .keep = true}, &got);
     assert_int_equal(got.last, DC_PULL_FAIL);
@@ -192,11 +183,10 @@ static void misbehaving_stage_is_named_in_the_error(void **state)
 }
 
 /* With buffers kept: they are the caller's again, and the window ends with a short block. */
-static void seek_returns_kept_buffers_and_limits_the_range(void **state)
+TEST(seek_returns_kept_buffers_and_limits_the_range)
 {
     static char image[8 * BLOCK];
 
-    (void)state;
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 7 + i / 251 + 1);
     for (unsigned keeps = 0; keeps <= 8; keeps++) {
@@ -227,14 +217,13 @@ static void seek_returns_kept_buffers_and_limits_the_range(void **state)
     }
 }
 
-static void seek_works_only_inside_the_image(void **state)
+TEST(seek_works_only_inside_the_image)
 {
     char image[3 * BLOCK], borrowed[BLOCK];
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
     struct dc_span span = {.buf = borrowed, .cap = BLOCK};
 
-    (void)state;
     memset(image, 'x', sizeof image);
     image[2 * BLOCK] = 'y';
     struct dc_stage *src = memory_open(image, sizeof image, 100, 7);
@@ -251,7 +240,7 @@ static void seek_works_only_inside_the_image(void **state)
     dc_stage_close(top);
 }
 
-static void upstream_failure_is_passed_on(void **state)
+TEST(upstream_failure_is_passed_on)
 {
     char image[BLOCK] = {0}, borrowed[BLOCK];
     const struct dc_filter_faults faults = {
@@ -260,25 +249,10 @@ static void upstream_failure_is_passed_on(void **state)
     struct dc_err err = {0};
     struct dc_span span = {.buf = borrowed, .cap = BLOCK};
 
-    (void)state;
     struct dc_stage *src = memory_open(image, sizeof image, 0, 0);
     assert_int_equal(dc_filter_fault_open(src, &faults, &broken, &err), 0);
     assert_int_equal(dc_format_raw_open(broken, BLOCK, &top, &err), 0);
     assert_int_equal(dc_stage_pull(top, &span, &err), DC_PULL_FAIL);
     assert_int_equal(err.kind, DC_REMOTE);
     dc_stage_close(top);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fragments_are_gathered_into_blocks),
-        cmocka_unit_test(blocks_stay_aligned_after_a_peek),
-        cmocka_unit_test(aligned_holes_are_passed_on_as_holes),
-        cmocka_unit_test(misbehaving_stage_is_named_in_the_error),
-        cmocka_unit_test(seek_returns_kept_buffers_and_limits_the_range),
-        cmocka_unit_test(seek_works_only_inside_the_image),
-        cmocka_unit_test(upstream_failure_is_passed_on),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_vhdx_header.c - valid and invalid VHDX headers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "format/vhdx.h"
 #include "lib/image_read.h"
+#include "lib/test.h"
 #include "lib/vhdx_make.h"
 
 static int check(const struct t_vhdx *v, struct dc_vhdx *x, struct dc_err *err)
@@ -24,9 +19,8 @@ static int check(const struct t_vhdx *v, struct dc_vhdx *x, struct dc_err *err)
     return dc_vhdx_check(x, v->len, err);
 }
 
-static void valid_headers_are_accepted(void **state)
+TEST(valid_headers_are_accepted)
 {
-    (void)state;
     for (uint32_t block = 1 << 20; block <= 256 << 20; block *= 4) {
         for (uint32_t sector = 512; sector <= 4096; sector *= 8) {
             const struct t_vhdx_ways options = {.blocks = "0.u",
@@ -89,11 +83,10 @@ static const struct refusal {
     {"overlap each other", T_VHDX_REGIONS + 32, 8, META, DC_CORRUPT},
 };
 
-static void invalid_headers_are_refused(void **state)
+TEST(invalid_headers_are_refused)
 {
     const struct t_vhdx_ways options = {.blocks = "a.b"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
         struct t_vhdx v;
@@ -112,7 +105,7 @@ static void invalid_headers_are_refused(void **state)
     }
 }
 
-static void one_of_two_header_copies_may_be_damaged(void **state)
+TEST(one_of_two_header_copies_may_be_damaged)
 {
     static const struct {
         const char *name;
@@ -128,7 +121,6 @@ static void one_of_two_header_copies_may_be_damaged(void **state)
     };
     const struct t_vhdx_ways options = {.blocks = "a"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_vhdx v;
         struct dc_vhdx x;
@@ -145,11 +137,10 @@ static void one_of_two_header_copies_may_be_damaged(void **state)
     }
 }
 
-static void header_with_the_higher_sequence_number_wins(void **state)
+TEST(header_with_the_higher_sequence_number_wins)
 {
     const struct t_vhdx_ways options = {.blocks = "a"};
 
-    (void)state;
     for (unsigned newest = 0; newest < 2; newest++) {
         struct t_vhdx v;
         struct dc_vhdx x;
@@ -165,7 +156,7 @@ static void header_with_the_higher_sequence_number_wins(void **state)
 }
 
 /* An image that was not closed is read if no entry of its log has the header's GUID. */
-static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
+TEST(unclosed_image_is_read_only_if_its_log_is_empty)
 {
     enum { LOG = 1 << 20, LAST = 2 * LOG - 4096 };
     const struct t_vhdx_ways options = {.blocks = "a"};
@@ -173,7 +164,6 @@ static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
     struct dc_image_head h;
     struct dc_err err = {0};
 
-    (void)state;
     t_vhdx_new(&v, &options);
     t_vhdx_put(&v, T_VHDX_HEADER_2 + 63, 1, 1);
     t_vhdx_sign(&v);
@@ -191,7 +181,7 @@ static void unclosed_image_is_read_only_if_its_log_is_empty(void **state)
     t_vhdx_free(&v);
 }
 
-static void bat_entries_are_decoded_or_refused(void **state)
+TEST(bat_entries_are_decoded_or_refused)
 {
     static const struct {
         const char *name;
@@ -220,7 +210,6 @@ static void bat_entries_are_decoded_or_refused(void **state)
     struct dc_vhdx x;
     struct dc_err err;
 
-    (void)state;
     t_vhdx_new(&v, &options);
     assert_int_equal(check(&v, &x, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -240,13 +229,12 @@ static void bat_entries_are_decoded_or_refused(void **state)
  * See "BAT Structure" in the VHDX specification: a bitmap entry follows the blocks of each 2^23
  * sectors.
  */
-static void bat_offsets_skip_sector_bitmap_entries(void **state)
+TEST(bat_offsets_skip_sector_bitmap_entries)
 {
     const struct dc_vhdx small = {.block_bytes = 1 << 20, .sector_bytes = 512};
     const struct dc_vhdx large = {.block_bytes = 256 << 20, .sector_bytes = 512};
     const struct dc_vhdx wide = {.block_bytes = 256 << 20, .sector_bytes = 4096};
 
-    (void)state;
     assert_int_equal(dc_vhdx_entry_off(&small, 4095), 8 * 4095);
     assert_int_equal(dc_vhdx_entry_off(&small, 4096), 8 * 4097);
     assert_int_equal(dc_vhdx_entry_off(&large, 15), 8 * 15);
@@ -254,19 +242,4 @@ static void bat_offsets_skip_sector_bitmap_entries(void **state)
     assert_int_equal(dc_vhdx_entry_off(&large, 32), 8 * 34);
     assert_int_equal(dc_vhdx_entry_off(&wide, 127), 8 * 127);
     assert_int_equal(dc_vhdx_entry_off(&wide, 128), 8 * 129);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(valid_headers_are_accepted),
-        cmocka_unit_test(invalid_headers_are_refused),
-        cmocka_unit_test(one_of_two_header_copies_may_be_damaged),
-        cmocka_unit_test(header_with_the_higher_sequence_number_wins),
-        cmocka_unit_test(unclosed_image_is_read_only_if_its_log_is_empty),
-        cmocka_unit_test(bat_entries_are_decoded_or_refused),
-        cmocka_unit_test(bat_offsets_skip_sector_bitmap_entries),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

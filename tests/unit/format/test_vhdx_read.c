@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_vhdx_read.c - VHDX images through their block table. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "format/image_load.h"
 #include "lib/image_read.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "lib/vhdx_make.h"
 #include "source/source.h"
 
-static void every_layout_is_read(void **state)
+TEST(every_layout_is_read)
 {
     static const struct t_vhdx_ways disks[] = {
         {.blocks = "a"},
@@ -32,7 +27,6 @@ static void every_layout_is_read(void **state)
         {.block = 1 << 20, .cap = 1 << 20, .memory = 65536, .fragment = 99999, .wait_every = 3},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(disks) * DC_LEN(reads); i++) {
         const struct t_image_ways *read = &reads[i / DC_LEN(disks)];
         struct t_image_result got;
@@ -49,7 +43,7 @@ static void every_layout_is_read(void **state)
     }
 }
 
-static void blocks_are_read_across_a_chunk_boundary(void **state)
+TEST(blocks_are_read_across_a_chunk_boundary)
 {
     const struct t_vhdx_ways options = {.blocks = "ab", .skip = 4095};
     const uint64_t mib = 1 << 20;
@@ -61,7 +55,6 @@ static void blocks_are_read_across_a_chunk_boundary(void **state)
     struct dc_err err = {0};
     struct t_vhdx v;
 
-    (void)state;
     t_vhdx_new(&v, &options);
     t_vhdx_put(&v, v.bat + 8 * 4096, UINT64_MAX, 8);
     m.data = v.file;
@@ -82,7 +75,7 @@ static void blocks_are_read_across_a_chunk_boundary(void **state)
     t_vhdx_free(&v);
 }
 
-static void overlapping_blocks_are_refused(void **state)
+TEST(overlapping_blocks_are_refused)
 {
     const struct t_vhdx_ways options = {.blocks = "ab"};
     const struct t_image_ways read = {0};
@@ -90,22 +83,10 @@ static void overlapping_blocks_are_refused(void **state)
     struct dc_err err = {0};
     struct t_vhdx v;
 
-    (void)state;
     t_vhdx_new(&v, &options);
     memcpy(v.file + v.bat, v.file + v.bat + 8, 8);
     assert_int_equal(t_image_read(v.file, v.len, &read, &got, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     assert_non_null(strstr(err.msg, "two blocks"));
     t_vhdx_free(&v);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_layout_is_read),
-        cmocka_unit_test(blocks_are_read_across_a_chunk_boundary),
-        cmocka_unit_test(overlapping_blocks_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_vmdk_descriptor.c - the extents in a descriptor, valid and invalid. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "format/vmdk_descriptor.h"
+#include "lib/test.h"
 
 #define HEAD "# Disk DescriptorFile\nversion=1\nparentCID=ffffffff\ncreateType=\"vmfs\"\n"
 
@@ -29,7 +24,7 @@ static void assert_one_extent(const char *text, size_t len, const char *name)
     dc_vmdk_layout_unref(layout);
 }
 
-static void descriptor_is_read_in_any_encoding(void **state)
+TEST(descriptor_is_read_in_any_encoding)
 {
     static const char *const texts[][2] = {
         {HEAD "RW 8 VMFS \"a b.vmdk\"", "a b.vmdk"},
@@ -44,7 +39,6 @@ static void descriptor_is_read_in_any_encoding(void **state)
     static const uint16_t wide[] = u"\ufeff" HEAD "RW 8 VMFS \"\u00e4\u65e5\U0001f4be\"\r\n";
     char bytes[sizeof wide];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(texts); i++)
         assert_one_extent(texts[i][0], strlen(texts[i][0]), texts[i][1]);
     assert_one_extent(padded, sizeof padded, "a");
@@ -56,7 +50,7 @@ static void descriptor_is_read_in_any_encoding(void **state)
     assert_false(dc_vmdk_is_descriptor("version=1\nname=x\n", 17));
 }
 
-static void invalid_descriptors_are_refused(void **state)
+TEST(invalid_descriptors_are_refused)
 {
     static const struct {
         const char *lines, *says;
@@ -87,7 +81,6 @@ static void invalid_descriptors_are_refused(void **state)
         {"RW 2199023255552 ZERO\nRW 1 ZERO", "1 PiB", DC_CORRUPT},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_vmdk_layout *layout = NULL;
         struct dc_err err = {0};
@@ -100,13 +93,12 @@ static void invalid_descriptors_are_refused(void **state)
     }
 }
 
-static void number_of_extents_is_limited(void **state)
+TEST(number_of_extents_is_limited)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_VMDK_DESCRIPTOR_MAX);
     struct dc_vmdk_layout *layout = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     for (unsigned i = 0; i < DC_VMDK_EXTENTS_MAX; i++)
         assert_true(dc_buf_adds(&text, "RW 2 ZERO\n"));
     assert_int_equal(dc_vmdk_layout_parse(text.data, text.len, &layout, &err), 0);
@@ -116,14 +108,4 @@ static void number_of_extents_is_limited(void **state)
     assert_true(dc_buf_adds(&text, "RW 2 ZERO\n"));
     assert_int_equal(dc_vmdk_layout_parse(text.data, text.len, &layout, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(descriptor_is_read_in_any_encoding),
-        cmocka_unit_test(invalid_descriptors_are_refused),
-        cmocka_unit_test(number_of_extents_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/format/test_vmdk_header.c - valid and invalid VMDK headers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "format/vmdk.h"
+#include "lib/test.h"
 #include "lib/vmdk_make.h"
 
 static int check(const void *file, size_t len, struct dc_vmdk_header *h, struct dc_err *err)
@@ -21,9 +16,8 @@ static int check(const void *file, size_t len, struct dc_vmdk_header *h, struct 
     return dc_vmdk_check(h, len, err);
 }
 
-static void valid_headers_are_accepted(void **state)
+TEST(valid_headers_are_accepted)
 {
-    (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_SPARSE; layout <= T_VMDK_FOOTER; layout++) {
         const struct t_vmdk_ways options = {.layout = layout, .grains = "ab.0c", .less = 512};
         struct dc_vmdk_header h;
@@ -78,9 +72,8 @@ static const struct refusal {
     {"method 2", T_VMDK_FRONT, 77, 2, 2, DC_UNSUPPORTED},
 };
 
-static void invalid_headers_are_refused(void **state)
+TEST(invalid_headers_are_refused)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
         const struct t_vmdk_ways options = {.layout = r->layout, .grains = "abc"};
@@ -127,9 +120,8 @@ static const struct {
     {"#", 1, {"unknown type", "qemu-img convert"}},
 };
 
-static void related_vmware_files_are_explained(void **state)
+TEST(related_vmware_files_are_explained)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
         size_t len = others[i].len ? others[i].len : strlen(others[i].bytes);
         struct dc_vmdk_header h;
@@ -142,14 +134,13 @@ static void related_vmware_files_are_explained(void **state)
     }
 }
 
-static void image_with_a_parent_is_refused(void **state)
+TEST(image_with_a_parent_is_refused)
 {
     const struct t_vmdk_ways options = {.grains = "a"};
     struct dc_vmdk_header h;
     struct t_vmdk v;
     struct dc_err err;
 
-    (void)state;
     t_vmdk_new(&v, &options);
     char *id = strstr((char *)v.file + 512, "parentCID=");
     memcpy(id + 10, "0", 1);
@@ -158,7 +149,7 @@ static void image_with_a_parent_is_refused(void **state)
     t_vmdk_free(&v);
 }
 
-static void invalid_footers_are_refused(void **state)
+TEST(invalid_footers_are_refused)
 {
     const struct t_vmdk_ways options = {.layout = T_VMDK_FOOTER, .grains = "ab"};
     static const struct {
@@ -177,7 +168,6 @@ static void invalid_footers_are_refused(void **state)
         {"the directory is past the end", 512 + 56, 1 << 20, "the file ends at"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_vmdk_header h;
         struct t_vmdk v;
@@ -196,7 +186,7 @@ static void invalid_footers_are_refused(void **state)
     }
 }
 
-static void table_entries_are_located_or_refused(void **state)
+TEST(table_entries_are_located_or_refused)
 {
     const struct t_vmdk_ways options = {.grains = "abc", .less = 1024};
     static const struct {
@@ -217,7 +207,6 @@ static void table_entries_are_located_or_refused(void **state)
     struct dc_err err;
     uint64_t off = 7;
 
-    (void)state;
     t_vmdk_new(&v, &options);
     assert_int_equal(check(v.file, v.len, &h, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -244,7 +233,7 @@ static void table_entries_are_located_or_refused(void **state)
     t_vmdk_free(&v);
 }
 
-static void stream_markers_are_parsed_or_refused(void **state)
+TEST(stream_markers_are_parsed_or_refused)
 {
     const struct dc_vmdk_header h = {
         .virtual_bytes = 1 << 20, .grain_bytes = 65536, .table_entries = 512};
@@ -270,7 +259,6 @@ static void stream_markers_are_parsed_or_refused(void **state)
         {"a compressed grain that is too large", {0, [10] = 2}, -1, 0, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_vmdk_marker m = {0};
         struct dc_err err = {0};
@@ -283,12 +271,11 @@ static void stream_markers_are_parsed_or_refused(void **state)
     }
 }
 
-static void truncated_header_is_handled_safely(void **state)
+TEST(truncated_header_is_handled_safely)
 {
     const struct t_vmdk_ways options = {.grains = "a"};
     struct t_vmdk v;
 
-    (void)state;
     t_vmdk_new(&v, &options);
     for (size_t len = 0; len < 700; len++) {
         struct dc_vmdk_header h;
@@ -300,20 +287,4 @@ static void truncated_header_is_handled_safely(void **state)
         free(exact);
     }
     t_vmdk_free(&v);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(valid_headers_are_accepted),
-        cmocka_unit_test(invalid_headers_are_refused),
-        cmocka_unit_test(related_vmware_files_are_explained),
-        cmocka_unit_test(image_with_a_parent_is_refused),
-        cmocka_unit_test(invalid_footers_are_refused),
-        cmocka_unit_test(table_entries_are_located_or_refused),
-        cmocka_unit_test(stream_markers_are_parsed_or_refused),
-        cmocka_unit_test(truncated_header_is_handled_safely),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,20 +2,15 @@
 /*
  * unit/format/test_vmdk_read.c - VMDK images of several producers, read through their tables.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/image_read.h"
+#include "lib/test.h"
 #include "lib/vmdk_make.h"
 
-static void every_layout_is_read(void **state)
+TEST(every_layout_is_read)
 {
     static const char *const disks[] = {"a",   "",      "....",      "a.b",       ".ab..cd",
                                         "0a0", "abcde", "a........", "........a", "a0b......c"};
@@ -27,7 +22,6 @@ static void every_layout_is_read(void **state)
         {.threads = 1, .block = 16384, .memory = 65536, .fragment = 511, .wait_every = 3},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(disks) * 4 * 4 * DC_LEN(reads); i++) {
         size_t k = i / DC_LEN(disks);
         const char *disk = disks[i % DC_LEN(disks)];
@@ -55,7 +49,7 @@ static void every_layout_is_read(void **state)
     }
 }
 
-static void corrupt_tables_and_grains_are_refused(void **state)
+TEST(corrupt_tables_and_grains_are_refused)
 {
     static const struct {
         const char *text;
@@ -71,7 +65,6 @@ static void corrupt_tables_and_grains_are_refused(void **state)
         {"compressed", T_VMDK_FRONT, true, 30, 8, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_vmdk_ways options = {
             .layout = rows[i].layout, .grains = "abc", .grain_bytes = 4096};
@@ -91,14 +84,4 @@ static void corrupt_tables_and_grains_are_refused(void **state)
             fail_msg("row %zu (%s): %s", i, rows[i].text, err.msg);
         t_vmdk_free(&v);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_layout_is_read),
-        cmocka_unit_test(corrupt_tables_and_grains_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,19 +3,14 @@
  * unit/format/test_vmdk_stream.c - stream-optimised images of several producers, read as
  * streams.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "format/vmdk.h"
 #include "lib/puller.h"
 #include "lib/stages.h"
+#include "lib/test.h"
 #include "lib/vmdk_make.h"
 #include "source/source.h"
 
@@ -45,13 +40,12 @@ static void stream_read(const struct t_vmdk *v, size_t len, const struct dc_sour
 
 static const struct dc_source_memory whole = {0};
 
-static void every_layout_is_read(void **state)
+TEST(every_layout_is_read)
 {
     static const char *const disks[] = {"a",   "",      "....",      "a.b",      ".ab..cd",
                                         "0a0", "abcde", "a........", "........a"};
     static const size_t fragments[] = {0, 1, 7, 511, 4096}, caps[] = {512, GRAIN, 3 * GRAIN};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(disks) * 3 * 2 * DC_LEN(fragments) * DC_LEN(caps); i++) {
         size_t k = i / DC_LEN(disks) / 6;
         const char *disk = disks[i % DC_LEN(disks)];
@@ -79,14 +73,13 @@ static void every_layout_is_read(void **state)
 }
 
 /* The gaps between them are reported as holes. */
-static void adjacent_grains_share_a_span(void **state)
+TEST(adjacent_grains_share_a_span)
 {
     const struct t_vmdk_ways options = {
         .layout = T_VMDK_FOOTER, .grains = "abcdefgh........i", .grain_bytes = GRAIN};
     struct t_pulled got;
     struct t_vmdk v;
 
-    (void)state;
     t_vmdk_new(&v, &options);
     stream_read(&v, v.len, &whole, 8 * GRAIN, &got);
     assert_int_equal(got.spans, 3);
@@ -95,9 +88,8 @@ static void adjacent_grains_share_a_span(void **state)
     t_vmdk_free(&v);
 }
 
-static void truncated_stream_is_refused(void **state)
+TEST(truncated_stream_is_refused)
 {
-    (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_FRONT; layout <= T_VMDK_FOOTER; layout++) {
         const struct t_vmdk_ways options = {
             .layout = layout, .grains = "ab.c", .grain_bytes = GRAIN, .table_entries = 4};
@@ -122,7 +114,7 @@ static void truncated_stream_is_refused(void **state)
     }
 }
 
-static void invalid_grains_are_refused(void **state)
+TEST(invalid_grains_are_refused)
 {
     static const struct {
         const char *text;
@@ -140,7 +132,6 @@ static void invalid_grains_are_refused(void **state)
     const struct t_vmdk_ways options = {
         .layout = T_VMDK_FOOTER, .grains = "abc", .grain_bytes = GRAIN};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_pulled got;
         struct t_vmdk v;
@@ -156,7 +147,7 @@ static void invalid_grains_are_refused(void **state)
     }
 }
 
-static void target_blocks_larger_than_grains_are_refused(void **state)
+TEST(target_blocks_larger_than_grains_are_refused)
 {
     const struct dc_vmdk_header h = {
         .grain_bytes = GRAIN, .compression = 1, .table_entries = 1};
@@ -165,21 +156,7 @@ static void target_blocks_larger_than_grains_are_refused(void **state)
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(vmdk_stream_open(NULL, &h, &options, &top, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "save it as a file"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_layout_is_read),
-        cmocka_unit_test(adjacent_grains_share_a_span),
-        cmocka_unit_test(truncated_stream_is_refused),
-        cmocka_unit_test(invalid_grains_are_refused),
-        cmocka_unit_test(target_blocks_larger_than_grains_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

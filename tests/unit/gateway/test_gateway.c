@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/gateway/test_gateway.c - bytes end up in the volume, and each refusal has its status. */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "gateway_fixture.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "rpc/rpc.h"
 
 /* --- Tests --- */
 
-static void put_populates_the_volume_once(void **state)
+TEST_WITH(put_populates_the_volume_once, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -29,7 +26,7 @@ static void put_populates_the_volume_once(void **state)
     stack_expect(s, "", UPLOAD_PATH, 200, "\"filled\":true");
 }
 
-static void upload_resumes_through_another_gateway(void **state)
+TEST_WITH(upload_resumes_through_another_gateway, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -53,7 +50,7 @@ static void upload_resumes_through_another_gateway(void **state)
     assert_true(stack_holds_image());
 }
 
-static void wrong_tokens_paths_and_methods_are_refused(void **state)
+TEST_WITH(wrong_tokens_paths_and_methods_are_refused, stack_begin, stack_end)
 {
     struct stack *s = *state;
 
@@ -72,7 +69,7 @@ static void wrong_tokens_paths_and_methods_are_refused(void **state)
     stack_expect(s, "-X PROPFIND", UPLOAD_PATH, 405, "PUT sends an image");
 }
 
-static void rejected_upload_is_reported_and_the_fill_keeps_waiting(void **state)
+TEST_WITH(rejected_upload_is_reported_and_the_fill_keeps_waiting, stack_begin, stack_end)
 {
     static const char sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -96,7 +93,7 @@ static void rejected_upload_is_reported_and_the_fill_keeps_waiting(void **state)
     decant__v1alpha1__fill_status__free_unpacked(status, NULL);
 }
 
-static void tus_upload_populates_the_volume(void **state)
+TEST_WITH(tus_upload_populates_the_volume, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -134,9 +131,35 @@ static void tus_upload_populates_the_volume(void **state)
     assert_true(stack_holds_image());
 }
 
+TEST_WITH(gateways_certificate_opens_only_its_service, stack_begin, stack_end)
+{
+    struct stack *s = *state;
+    const struct dc_rpc_tls tls = {.dir = stack_path("gateway"), .peer_name = "decant-node"};
+    Decant__V1alpha1__ListFillsRequest list = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    Decant__V1alpha1__FindUploadRequest find = DECANT__V1ALPHA1__FIND_UPLOAD_REQUEST__INIT;
+    struct dc_rpc_client *client;
+    ProtobufCMessage *reply;
+    struct dc_err err = {0};
+    char target[32];
+
+    (void)snprintf(target, sizeof target, "127.0.0.1:%d", s->node_port);
+    assert_int_equal(dc_rpc_client_new(target, &tls, &client, &err), 0);
+    assert_int_equal(dc_rpc_call(client, &decant__v1alpha1__fills__descriptor, "ListFills",
+                                 &list.base, 10000, &reply, NULL, &err),
+                     -1);
+    assert_int_equal(err.kind, DC_DENIED);
+    dc_err_clear(&err);
+    find.upload = stack_text(UPLOAD);
+    assert_int_equal(dc_rpc_call(client, &decant__v1alpha1__uploads__descriptor, "FindUpload",
+                                 &find.base, 10000, &reply, NULL, &err),
+                     -1);
+    assert_int_equal(err.kind, DC_NOT_FOUND);
+    dc_rpc_client_free(client);
+}
+
 #define TUS "-H 'Tus-Resumable: 1.0.0' "
 
-static void abandoned_tus_upload_blocks_no_other(void **state)
+TEST_WITH(abandoned_tus_upload_blocks_no_other, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -153,7 +176,7 @@ static void abandoned_tus_upload_blocks_no_other(void **state)
     assert_true(stack_holds_image());
 }
 
-static void upload_can_restart_with_another_size(void **state)
+TEST_WITH(upload_can_restart_with_another_size, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char half[512], part[512], arguments[512];
@@ -186,7 +209,7 @@ static void upload_can_restart_with_another_size(void **state)
 }
 
 /* The response to the last chunk was lost. The metadata is returned as the client sent it. */
-static void last_chunk_can_be_repeated(void **state)
+TEST_WITH(last_chunk_can_be_repeated, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[512];
@@ -210,7 +233,7 @@ static void last_chunk_can_be_repeated(void **state)
     assert_true(stack_holds_image());
 }
 
-static void upload_larger_than_the_pvc_is_refused(void **state)
+TEST_WITH(upload_larger_than_the_pvc_is_refused, stack_begin, stack_end)
 {
     struct stack *s = *state;
 
@@ -223,7 +246,7 @@ static void upload_larger_than_the_pvc_is_refused(void **state)
 }
 
 /* virtctl image-upload --archive-path asks for the asynchronous path. */
-static void archive_is_accepted_on_the_asynchronous_path(void **state)
+TEST_WITH(archive_is_accepted_on_the_asynchronous_path, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char command[512];
@@ -244,7 +267,7 @@ static void archive_is_accepted_on_the_asynchronous_path(void **state)
 }
 
 /* What browsers send. A form without a file is refused, and the next one is taken. */
-static void form_upload_needs_a_file(void **state)
+TEST_WITH(form_upload_needs_a_file, stack_begin, stack_end)
 {
     struct stack *s = *state;
     char arguments[256];
@@ -258,54 +281,14 @@ static void form_upload_needs_a_file(void **state)
     assert_true(stack_holds_image());
 }
 
-static void gateways_certificate_opens_only_its_service(void **state)
-{
-    struct stack *s = *state;
-    const struct dc_rpc_tls tls = {.dir = stack_path("gateway"), .peer_name = "decant-node"};
-    Decant__V1alpha1__ListFillsRequest list = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
-    Decant__V1alpha1__FindUploadRequest find = DECANT__V1ALPHA1__FIND_UPLOAD_REQUEST__INIT;
-    struct dc_rpc_client *client;
-    ProtobufCMessage *reply;
-    struct dc_err err = {0};
-    char target[32];
-
-    (void)snprintf(target, sizeof target, "127.0.0.1:%d", s->node_port);
-    assert_int_equal(dc_rpc_client_new(target, &tls, &client, &err), 0);
-    assert_int_equal(dc_rpc_call(client, &decant__v1alpha1__fills__descriptor, "ListFills",
-                                 &list.base, 10000, &reply, NULL, &err),
-                     -1);
-    assert_int_equal(err.kind, DC_DENIED);
-    dc_err_clear(&err);
-    find.upload = stack_text(UPLOAD);
-    assert_int_equal(dc_rpc_call(client, &decant__v1alpha1__uploads__descriptor, "FindUpload",
-                                 &find.base, 10000, &reply, NULL, &err),
-                     -1);
-    assert_int_equal(err.kind, DC_NOT_FOUND);
-    dc_rpc_client_free(client);
-}
+ADD_TEST(cmocka_unit_test(stack_gateways_end));
 
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, stack_begin, stack_end)
-    const struct CMUnitTest tests[] = {
-        T(put_populates_the_volume_once),
-        T(upload_resumes_through_another_gateway),
-        T(wrong_tokens_paths_and_methods_are_refused),
-        T(rejected_upload_is_reported_and_the_fill_keeps_waiting),
-        T(tus_upload_populates_the_volume),
-        T(gateways_certificate_opens_only_its_service),
-        T(abandoned_tus_upload_blocks_no_other),
-        T(upload_can_restart_with_another_size),
-        T(last_chunk_can_be_repeated),
-        T(upload_larger_than_the_pvc_is_refused),
-        T(archive_is_accepted_on_the_asynchronous_path),
-        T(form_upload_needs_a_file),
-        cmocka_unit_test(stack_gateways_end)};
-
     t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

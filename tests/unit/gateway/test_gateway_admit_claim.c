@@ -3,17 +3,14 @@
  * test_gateway_admit_claim.c - which new PVCs get an Upload, Import or Clone as their source,
  * and what their StorageProfile adds.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "frontend/admit_claim.h"
+#include "lib/test.h"
 
 #define NOTES "\"annotations\":{\"cdi.kubevirt.io/storage.upload.target\":\"\"}"
 
@@ -51,7 +48,7 @@ static char *answer_to(const char *operation, const char *metadata, const char *
     "upload-target\",\"value\":\"true\"}"
 #define LABELS "{\"op\":\"add\",\"path\":\"/metadata/labels\",\"value\":{}}"
 
-static void upload_pvcs_get_an_upload_as_their_source(void **state)
+TEST(upload_pvcs_get_an_upload_as_their_source)
 {
     static const struct {
         const char *name;
@@ -86,7 +83,6 @@ static void upload_pvcs_get_an_upload_as_their_source(void **state)
          "{\"name\":\"disk\"," FILLED("upload.target\":\"") "}", "{}", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *answer = answer_to(rows[i].operation, rows[i].metadata, rows[i].spec);
 
@@ -105,7 +101,7 @@ static void upload_pvcs_get_an_upload_as_their_source(void **state)
     ",{\"op\":\"add\",\"path\":\"/metadata/labels/populator.cdi.kubevirt.io~1"          \
     "annotated-source\",\"value\":\"true\"}]"
 
-static void annotated_pvcs_get_an_import_as_their_source(void **state)
+TEST(annotated_pvcs_get_an_import_as_their_source)
 {
     static const struct {
         const char *name;
@@ -134,7 +130,6 @@ static void annotated_pvcs_get_an_import_as_their_source(void **state)
          "http, s3, gcs, registry or none"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *answer = answer_to(rows[i].operation, rows[i].metadata, rows[i].spec);
 
@@ -146,7 +141,7 @@ static void annotated_pvcs_get_an_import_as_their_source(void **state)
 
 #define CLONE(value, more) "\"annotations\":{\"k8s.io/CloneRequest\":\"" value "\"" more "}"
 
-static void annotated_pvcs_get_a_clone_as_their_source(void **state)
+TEST(annotated_pvcs_get_a_clone_as_their_source)
 {
     static const struct {
         const char *metadata, *kind;
@@ -159,7 +154,6 @@ static void annotated_pvcs_get_a_clone_as_their_source(void **state)
          ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autofree char *answer = answer_to("CREATE", rows[i].metadata, "{}");
         dc_autojson json_t *patch = json_loads(answer, 0, NULL);
@@ -244,7 +238,7 @@ static char *profile_for(const char *operation, const char *metadata, const char
 #define RESIZED      "resources/requests/storage="
 #define HALF_IS_LOST "{'status':{'filesystemOverhead':{'global':'0.5'}}}"
 
-static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
+TEST(labelled_pvcs_are_completed_from_the_storage_profile)
 {
     static const struct {
         const char *name;
@@ -291,7 +285,6 @@ static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
         {"the lookup fails", "{" APPLY "}", "{" IN("down") ASKS("1Gi") "}", NULL, "no answer"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autofree char *answer =
             profile_for("CREATE", rows[i].metadata, rows[i].spec, rows[i].config);
@@ -304,23 +297,10 @@ static void labelled_pvcs_are_completed_from_the_storage_profile(void **state)
     }
 }
 
-static void a_request_that_is_no_admission_review_is_rejected(void **state)
+TEST(a_request_that_is_no_admission_review_is_rejected)
 {
     dc_autojson json_t *other = json_pack("{ss}", "kind", "Pod");
 
-    (void)state;
     assert_null(dc_gw_admit_claim(other));
     assert_null(dc_gw_apply_profile(other, read_object, NULL));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(upload_pvcs_get_an_upload_as_their_source),
-        cmocka_unit_test(annotated_pvcs_get_an_import_as_their_source),
-        cmocka_unit_test(annotated_pvcs_get_a_clone_as_their_source),
-        cmocka_unit_test(labelled_pvcs_are_completed_from_the_storage_profile),
-        cmocka_unit_test(a_request_that_is_no_admission_review_is_rejected)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/gateway/test_gateway_agents.c - unused connections to agents expire. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/time/clock.h"
 #include "gateway/agents.h"
 #include "gateway/resolve.h"
+#include "lib/test.h"
 
 static uint64_t now_ns;
 static unsigned connections, queries;
@@ -72,7 +66,7 @@ static unsigned find_upload(struct dc_gw_agents *all, const struct dc_gw_locatio
     return queries;
 }
 
-static void unused_agent_connections_expire(void **state)
+TEST(unused_agent_connections_expire)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:1"}, .n = 1};
     static const struct dc_gw_location worker, node = {.agent = "127.0.0.1:3"};
@@ -80,7 +74,6 @@ static void unused_agent_connections_expire(void **state)
     struct dc_gw_agent *held;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_gw_agents_new(&names, "workers.example:2", "", &all, &err), 0);
     assert_int_equal(find_upload(all, NULL, "ns/a"), 2);
     assert_int_equal(find_upload(all, &worker, "ns/b"), 1);
@@ -96,13 +89,4 @@ static void unused_agent_connections_expire(void **state)
     assert_int_equal(find_upload(all, &worker, "ns/d"), 1);
     assert_int_equal(connections, 2);
     dc_gw_agents_free(all);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unused_agent_connections_expire),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,11 @@
  * unit/gateway/test_gateway_api.c - upload tokens, requested through the API server and used as
  * by virtctl, and the TLS profile.
  */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
@@ -21,6 +17,7 @@
 #include "lib/http_server.h"
 #include "lib/rpc_certs.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "rpc/rpc.h"
 
 #define GROUP_PATH "/apis/upload.cdi.kubevirt.io/v1beta1"
@@ -186,7 +183,7 @@ static const char *as_proxy(const char *body)
     return arguments;
 }
 
-static void the_api_group_answers_discovery_requests(void **state)
+TEST(the_api_group_answers_discovery_requests)
 {
     struct api *a = *state;
 
@@ -208,7 +205,7 @@ static void take_token(struct api *a)
     (void)snprintf(a->people.token, sizeof a->people.token, "%.*s", (int)strcspn(at, "\""), at);
 }
 
-static void an_issued_token_works_only_on_the_paths_of_virtctl(void **state)
+TEST(an_issued_token_works_only_on_the_paths_of_virtctl)
 {
     struct api *a = *state;
 
@@ -224,7 +221,7 @@ static void an_issued_token_works_only_on_the_paths_of_virtctl(void **state)
     stack_expect(&a->people, "-I", UPLOAD_PATH, 401, "");
 }
 
-static void unauthorised_or_invalid_token_requests_are_refused(void **state)
+TEST(unauthorised_or_invalid_token_requests_are_refused)
 {
     static const char body[] = "{\"spec\":{\"pvcName\":\"claim\"}}";
     struct api *a = *state;
@@ -251,7 +248,7 @@ static void sign(struct api *a, long expires_s)
 }
 
 /* The responses that virtctl gets for PVCs that accept no upload. */
-static void an_expired_token_or_populated_pvc_accepts_no_upload(void **state)
+TEST(an_expired_token_or_populated_pvc_accepts_no_upload)
 {
     static const struct {
         const char *said;
@@ -275,7 +272,7 @@ static void an_expired_token_or_populated_pvc_accepts_no_upload(void **state)
 }
 
 /* Clients fetch a new token only after a 401. CORS lets pages of any origin read it. */
-static void only_an_invalid_token_gets_a_401(void **state)
+TEST(only_an_invalid_token_gets_a_401)
 {
     struct api *a = *state;
 
@@ -306,7 +303,7 @@ static void expect_served(struct api *a, const char *expected)
 }
 
 /* The first profile applies from the start, and as long as no other can be read. */
-static void the_tls_profile_limits_versions_and_ciphers(void **state)
+TEST(the_tls_profile_limits_versions_and_ciphers)
 {
     static const char *const served[] = {"---yy", "---yy", "-yyyy", "yy-y-", "---yy",
                                          "---yy", "yyyyy", "---yy", "yyyyy"};
@@ -320,18 +317,10 @@ static void the_tls_profile_limits_versions_and_ciphers(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_api_group_answers_discovery_requests),
-        cmocka_unit_test(an_issued_token_works_only_on_the_paths_of_virtctl),
-        cmocka_unit_test(unauthorised_or_invalid_token_requests_are_refused),
-        cmocka_unit_test(an_expired_token_or_populated_pvc_accepts_no_upload),
-        cmocka_unit_test(only_an_invalid_token_gets_a_401),
-        cmocka_unit_test(the_tls_profile_limits_versions_and_ciphers)};
-
     t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, setup, teardown);
+    int rc = t_run_tests(setup, teardown);
     dc_rpc_exit();
     return rc;
 }

@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_gateway_download_request.c - paths, ranges and entity tags, as clients have them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "gateway/download_request.h"
+#include "lib/test.h"
 
-static void download_paths_are_parsed_or_refused(void **state)
+TEST(download_paths_are_parsed_or_refused)
 {
     static const char *const wrong[] = {
         "/v1/export/ns/ex/volumes/disk/disk.vmdk", "/v1/export/ns/ex/volumes/disk/disk.imgx",
@@ -22,7 +16,6 @@ static void download_paths_are_parsed_or_refused(void **state)
     };
     struct dc_gw_file f;
 
-    (void)state;
     assert_true(dc_gw_file_parse("/v1/export/ns/ex/volumes/disk/disk.img", &f));
     assert_string_equal(f.export, "ns/ex");
     assert_string_equal(f.volume, "disk");
@@ -48,7 +41,7 @@ static void download_paths_are_parsed_or_refused(void **state)
             fail_msg("%s", wrong[i]);
 }
 
-static void manifest_paths_are_parsed_or_refused(void **state)
+TEST(manifest_paths_are_parsed_or_refused)
 {
     static const char *const wrong[] = {
         "/v1/export/ns/ex/manifests/all",          "/v1/export/ns/ex/other/manifests/all",
@@ -57,7 +50,6 @@ static void manifest_paths_are_parsed_or_refused(void **state)
     };
     struct dc_gw_manifest_path p;
 
-    (void)state;
     assert_true(dc_gw_manifest_parse("/v1/export/ns/ex/external/manifests/all", &p));
     assert_string_equal(p.export, "ns/ex");
     assert_string_equal(p.name, "ex");
@@ -71,7 +63,7 @@ static void manifest_paths_are_parsed_or_refused(void **state)
             fail_msg("%s", wrong[i]);
 }
 
-static void range_header_selects_the_part(void **state)
+TEST(range_header_selects_the_part)
 {
     static const struct {
         const char *range;
@@ -102,7 +94,6 @@ static void range_header_selects_the_part(void **state)
         {"b", 100, DC_GW_WHOLE, 0, 100},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         uint64_t first, end;
         enum dc_gw_part part = dc_gw_range_parse(rows[i].range, rows[i].total, &first, &end);
@@ -112,9 +103,8 @@ static void range_header_selects_the_part(void **state)
     }
 }
 
-static void only_strong_etags_and_the_wildcard_match(void **state)
+TEST(only_strong_etags_and_the_wildcard_match)
 {
-    (void)state;
     assert_true(dc_gw_etag_listed("\"a\"", "a"));
     assert_true(dc_gw_etag_listed("\"b\", \"a\"", "a"));
     assert_true(dc_gw_etag_listed("*", "a"));
@@ -123,16 +113,4 @@ static void only_strong_etags_and_the_wildcard_match(void **state)
     assert_false(dc_gw_etag_listed("\"a", "a"));
     assert_false(dc_gw_etag_listed("Sat, 31 Jan 2026 12:00:00 GMT", "a"));
     assert_false(dc_gw_etag_listed("", "a"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(download_paths_are_parsed_or_refused),
-        cmocka_unit_test(manifest_paths_are_parsed_or_refused),
-        cmocka_unit_test(range_header_selects_the_part),
-        cmocka_unit_test(only_strong_etags_and_the_wildcard_match),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

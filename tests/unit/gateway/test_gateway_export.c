@@ -5,16 +5,12 @@
  */
 #include <fcntl.h>
 #include <poll.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/crypto/digest.h"
 #include "decant/cleanup.h"
@@ -22,6 +18,7 @@
 #include "lib/http_server.h"
 #include "lib/server_fixture.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "rpc/rpc.h"
 
@@ -189,7 +186,33 @@ static void same(const char *copy)
     assert_int_equal(t_run(command), 0);
 }
 
-static void whole_disk_is_downloaded_as_raw_and_qcow2(void **state)
+/* The manifests are available once the agent has the digest of the file that they import. */
+TEST_WITH(manifests_contain_the_checksum, begin, end)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char digest[96] = "checksum: sha256:";
+
+    /* virtctl asks once. */
+    stack_expect(s, "", MANIFESTS "all", 200, "\"kind\": \"List\"");
+    assert_int_equal(stack_curl(s, "--no-include", FILES "disk.qcow2.sha256"), 200);
+    memcpy(digest + strlen("checksum: sha256:"), s->said, 64);
+    stack_expect(s, "-H 'Accept: application/yaml'", MANIFESTS "all", 200, digest);
+    assert_non_null(strstr(s->said, "url: https://a.b/disk.qcow2\n"));
+    assert_non_null(strstr(s->said, "storage: \"11534848\"\n"));
+    assert_non_null(strstr(s->said, "token: \"x-kubevirt-export-token: " TOKEN "\"\n"));
+    assert_non_null(strstr(s->said, "ca.pem: PEM\n"));
+    stack_expect(s, "", MANIFESTS "secret", 200, "header-secret-ex");
+    assert_null(strstr(s->said, "Import"));
+    stack_expect(s, "", "/v1/export/ns/ex/external/manifests/all", 404,
+                 "status.links.internal");
+    stack_expect(s, "-X PUT", MANIFESTS "all", 405, "Allow: GET, HEAD");
+    (void)snprintf(s->token, sizeof s->token, "other");
+    stack_expect(s, "", MANIFESTS "all", 401, "does not match the export");
+    stack_expect(s, "", MANIFESTS "secret", 401, "does not match the export");
+    (void)snprintf(s->token, sizeof s->token, TOKEN);
+}
+
+TEST_WITH(whole_disk_is_downloaded_as_raw_and_qcow2, begin, end)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[256], command[512], copy[96];
@@ -209,7 +232,7 @@ static void whole_disk_is_downloaded_as_raw_and_qcow2(void **state)
     assert_int_equal(t_run(command), 0);
 }
 
-static void range_requests_honour_the_etag(void **state)
+TEST_WITH(range_requests_honour_the_etag, begin, end)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[512], etag[128], copy[96];
@@ -255,7 +278,7 @@ static void check_unpacked(const char *tool, const char *copy)
 }
 
 /* Until then, it is served as a stream with the same content. */
-static void compressed_file_has_ranges_once_its_size_is_known(void **state)
+TEST_WITH(compressed_file_has_ranges_once_its_size_is_known, begin, end)
 {
     struct stack *s = ((struct exported *)*state)->s;
     char arguments[256], copy[96];
@@ -277,33 +300,7 @@ static void compressed_file_has_ranges_once_its_size_is_known(void **state)
     check_unpacked("gzip", copy);
 }
 
-/* The manifests are available once the agent has the digest of the file that they import. */
-static void manifests_contain_the_checksum(void **state)
-{
-    struct stack *s = ((struct exported *)*state)->s;
-    char digest[96] = "checksum: sha256:";
-
-    /* virtctl asks once. */
-    stack_expect(s, "", MANIFESTS "all", 200, "\"kind\": \"List\"");
-    assert_int_equal(stack_curl(s, "--no-include", FILES "disk.qcow2.sha256"), 200);
-    memcpy(digest + strlen("checksum: sha256:"), s->said, 64);
-    stack_expect(s, "-H 'Accept: application/yaml'", MANIFESTS "all", 200, digest);
-    assert_non_null(strstr(s->said, "url: https://a.b/disk.qcow2\n"));
-    assert_non_null(strstr(s->said, "storage: \"11534848\"\n"));
-    assert_non_null(strstr(s->said, "token: \"x-kubevirt-export-token: " TOKEN "\"\n"));
-    assert_non_null(strstr(s->said, "ca.pem: PEM\n"));
-    stack_expect(s, "", MANIFESTS "secret", 200, "header-secret-ex");
-    assert_null(strstr(s->said, "Import"));
-    stack_expect(s, "", "/v1/export/ns/ex/external/manifests/all", 404,
-                 "status.links.internal");
-    stack_expect(s, "-X PUT", MANIFESTS "all", 405, "Allow: GET, HEAD");
-    (void)snprintf(s->token, sizeof s->token, "other");
-    stack_expect(s, "", MANIFESTS "all", 401, "does not match the export");
-    stack_expect(s, "", MANIFESTS "secret", 401, "does not match the export");
-    (void)snprintf(s->token, sizeof s->token, TOKEN);
-}
-
-static void wrong_method_volume_or_token_is_refused(void **state)
+TEST_WITH(wrong_method_volume_or_token_is_refused, begin, end)
 {
     struct exported *e = *state;
     struct stack *s = e->s;
@@ -323,7 +320,7 @@ static void wrong_method_volume_or_token_is_refused(void **state)
 }
 
 /* The download goes on with the next agent, as the disk is the same. */
-static void download_continues_with_the_next_agent(void **state)
+TEST_WITH(download_continues_with_the_next_agent, begin, end)
 {
     struct exported *e = *state;
     struct stack *s = e->s;
@@ -367,7 +364,7 @@ static unsigned long count_faults(pid_t pid)
     return strtoul(at, NULL, 10);
 }
 
-static void download_reuses_its_buffers(void **state)
+TEST_WITH(download_reuses_its_buffers, begin, end)
 {
     struct stack *s = ((struct exported *)*state)->s;
     unsigned long agent = 0, gateway = 0;
@@ -384,24 +381,16 @@ static void download_reuses_its_buffers(void **state)
     assert_true(count_faults(s->gateway) - gateway < IMAGE / 4096);
 }
 
+ADD_TEST(cmocka_unit_test(stack_gateways_end));
+
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {T(manifests_contain_the_checksum),
-                                       T(whole_disk_is_downloaded_as_raw_and_qcow2),
-                                       T(range_requests_honour_the_etag),
-                                       T(compressed_file_has_ranges_once_its_size_is_known),
-                                       T(wrong_method_volume_or_token_is_refused),
-                                       T(download_continues_with_the_next_agent),
-                                       T(download_reuses_its_buffers),
-                                       cmocka_unit_test(stack_gateways_end)};
-
     t_require_program("curl");
     t_require_program("qemu-img");
     t_require_program("zstd");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

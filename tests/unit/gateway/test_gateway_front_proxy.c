@@ -3,20 +3,17 @@
  * unit/gateway/test_gateway_front_proxy.c - which user the API server forwards a request for,
  * and that nobody else can claim to.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "base/crypto/pem.h"
 #include "base/num.h"
 #include "frontend/front_proxy.h"
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 
 static char dir[FIXTURE_DIR];
 
@@ -114,12 +111,11 @@ static char *find_user(const json_t *config, const char *cert, size_t n, struct 
     return json_dumps(user, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
-static void the_user_is_taken_from_the_front_proxys_headers(void **state)
+TEST(the_user_is_taken_from_the_front_proxys_headers)
 {
     static const char *const allowed[] = {"[\"front-proxy\"]", "[]", "[\"a\",\"front-proxy\"]"};
     struct dc_err said;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(allowed); i++) {
         dc_autojson json_t *config = make_config(allowed[i]);
         char *user = find_user(config, "proxy", DC_LEN(headers), &said);
@@ -132,7 +128,7 @@ static void the_user_is_taken_from_the_front_proxys_headers(void **state)
     }
 }
 
-static void requests_that_are_not_from_the_front_proxy_are_refused(void **state)
+TEST(requests_that_are_not_from_the_front_proxy_are_refused)
 {
     static const struct {
         const char *cert, *said;
@@ -148,7 +144,6 @@ static void requests_that_are_not_from_the_front_proxy_are_refused(void **state)
     dc_autojson json_t *config = make_config("[\"front-proxy\"]");
     struct dc_err said;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_null(find_user(config, rows[i].cert, rows[i].n, &said));
         assert_int_equal(said.kind, DC_DENIED);
@@ -163,9 +158,5 @@ static void requests_that_are_not_from_the_front_proxy_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_user_is_taken_from_the_front_proxys_headers),
-        cmocka_unit_test(requests_that_are_not_from_the_front_proxy_are_refused)};
-
-    return cmocka_run_group_tests(tests, make_certs, remove_certs);
+    return t_run_tests(make_certs, remove_certs);
 }

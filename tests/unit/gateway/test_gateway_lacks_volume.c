@@ -3,24 +3,17 @@
  * unit/gateway/test_gateway_lacks_volume.c - a sender waits for a volume only for a limited
  * time.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/time/clock.h"
 #include "gateway/agent_upload.h"
+#include "lib/test.h"
 
 #define NOW_NS (1000 * DC_NS_PER_S)
 
-static void waiting_for_a_volume_times_out(void **state)
+TEST(waiting_for_a_volume_times_out)
 {
     Decant__V1alpha1__UploadState s = DECANT__V1ALPHA1__UPLOAD_STATE__INIT;
     uint64_t since = 0;
 
-    (void)state;
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
     assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS, &since));
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
@@ -33,11 +26,4 @@ static void waiting_for_a_volume_times_out(void **state)
     assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 301 * DC_NS_PER_S, &since));
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
     assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 700 * DC_NS_PER_S, &since));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(waiting_for_a_volume_times_out)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/gateway/test_gateway_listener.c - "[::]" is every address that the kernel has. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -19,6 +12,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 int __real_socket(int family, int type, int protocol);
 int __wrap_socket(int family, int type, int protocol);
@@ -115,8 +109,18 @@ static void assert_passes(int from, int to)
     assert_int_equal(got, BYTES);
 }
 
+TEST(listener_accepts_ipv4_and_ipv6)
+{
+    listen_on_all(false);
+}
+
+TEST(takes_ipv4_where_there_is_no_other)
+{
+    listen_on_all(true);
+}
+
 /* The limit is one connection, so the second shows that the first was released. */
-static void relays_all_bytes_both_ways(void **state)
+TEST(relays_all_bytes_both_ways)
 {
     struct sockaddr_in four = {.sin_family = AF_INET,
                                .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -125,7 +129,6 @@ static void relays_all_bytes_both_ways(void **state)
     struct dc_gw_relay *relay;
     struct dc_err err = {0};
 
-    (void)state;
     lacks_ipv6 = false;
     if (!has_ipv6_loopback())
         skip_as_not_applicable("there is no IPv6 loopback address");
@@ -144,25 +147,4 @@ static void relays_all_bytes_both_ways(void **state)
         assert_passes(server, client);
     }
     dc_gw_relay_stop(relay);
-}
-
-static void listener_accepts_ipv4_and_ipv6(void **state)
-{
-    (void)state;
-    listen_on_all(false);
-}
-
-static void takes_ipv4_where_there_is_no_other(void **state)
-{
-    (void)state;
-    listen_on_all(true);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(listener_accepts_ipv4_and_ipv6),
-                                       cmocka_unit_test(takes_ipv4_where_there_is_no_other),
-                                       cmocka_unit_test(relays_all_bytes_both_ways)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

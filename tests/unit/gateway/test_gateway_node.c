@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/gateway/test_gateway_node.c - an upload goes to the node that the controller names, and to no other. */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "rpc/rpc.h"
 
 /* --- Which agent is asked --- */
@@ -82,7 +79,7 @@ static void node_token(struct stack *s, const char *node, int port)
     stack_token_for(s, UPLOAD, "fill-1", 600, place);
 }
 
-static void upload_goes_only_to_the_agent_in_the_token(void **state)
+TEST_WITH(upload_goes_only_to_the_agent_in_the_token, stack_begin, stack_end)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -100,7 +97,7 @@ static void upload_goes_only_to_the_agent_in_the_token(void **state)
 }
 
 /* This applies to tokens without a node, and after the agent was restarted. */
-static void agent_is_otherwise_found_through_the_status(void **state)
+TEST_WITH(agent_is_otherwise_found_through_the_status, stack_begin, stack_end)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -116,7 +113,7 @@ static void agent_is_otherwise_found_through_the_status(void **state)
     end_elsewhere(&e);
 }
 
-static void upload_without_a_node_reaches_no_agent(void **state)
+TEST_WITH(upload_without_a_node_reaches_no_agent, stack_begin, stack_end)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -128,7 +125,7 @@ static void upload_without_a_node_reaches_no_agent(void **state)
     end_elsewhere(&e);
 }
 
-static void token_for_a_former_node_is_refused(void **state)
+TEST_WITH(token_for_a_former_node_is_refused, stack_begin, stack_end)
 {
     struct stack *s = *state;
     struct elsewhere e;
@@ -143,19 +140,14 @@ static void token_for_a_former_node_is_refused(void **state)
     end_elsewhere(&e);
 }
 
+ADD_TEST(cmocka_unit_test(stack_gateways_end));
+
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, stack_begin, stack_end)
-    const struct CMUnitTest tests[] = {T(upload_goes_only_to_the_agent_in_the_token),
-                                       T(agent_is_otherwise_found_through_the_status),
-                                       T(upload_without_a_node_reaches_no_agent),
-                                       T(token_for_a_former_node_is_refused),
-                                       cmocka_unit_test(stack_gateways_end)};
-
     t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -5,18 +5,13 @@
  */
 #include <poll.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "gateway/resolve.h"
+#include "lib/test.h"
 
 static struct {
     pthread_mutex_t lock;
@@ -77,13 +72,37 @@ static bool becomes(struct dc_gw_resolver *l, bool ready, const char *why)
     return false;
 }
 
-static void resolver_is_not_ready_before_dns_answers(void **state)
+TEST(agent_addresses_give_the_host_to_resolve)
+{
+    static const struct {
+        const char *below, *name, *host; /* NULL: refused */
+    } rows[] = {{"", "agents.example:9443", "agents.example"},
+                {"one", "agents.example:9443", "one.agents.example"},
+                {"", "10.0.0.1:9443", "10.0.0.1"},
+                {"", "[fd00::1]:9443", "fd00::1"},
+                {"", ":9443", NULL},
+                {"", "agents.example", NULL}};
+
+    dns.answered = dns.asked + DC_LEN(rows); /* at once */
+    dns.answer = EAI_NONAME;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_gw_addresses a = {0};
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_gw_resolve("--agent", rows[i].below, rows[i].name, &a, &err), -1);
+        assert_int_equal(err.kind, rows[i].host ? DC_NOT_FOUND : DC_BAD_INPUT);
+        if (rows[i].host)
+            assert_string_equal(dns.host, rows[i].host);
+    }
+    dns.answered = dns.asked;
+}
+
+TEST(resolver_is_not_ready_before_dns_answers)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
     struct dc_gw_resolver *l;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_gw_resolver_new(&names, false, &l, &err), 0);
     await_question();
     assert_false(dc_gw_resolver_ready(l, &err)); /* while nobody answers */
@@ -93,12 +112,11 @@ static void resolver_is_not_ready_before_dns_answers(void **state)
     dc_gw_resolver_free(l);
 }
 
-static void resolver_handles_missing_agents_and_stops_during_a_lookup(void **state)
+TEST(resolver_handles_missing_agents_and_stops_during_a_lookup)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
     struct dc_err err = {0};
 
-    (void)state;
     for (int workers = 0; workers <= 1; workers++) {
         struct dc_gw_resolver *l;
 
@@ -119,41 +137,4 @@ static void resolver_handles_missing_agents_and_stops_during_a_lookup(void **sta
     await_question();
     dc_gw_resolver_free(l);
     let_answer(EAI_AGAIN);
-}
-
-static void agent_addresses_give_the_host_to_resolve(void **state)
-{
-    static const struct {
-        const char *below, *name, *host; /* NULL: refused */
-    } rows[] = {{"", "agents.example:9443", "agents.example"},
-                {"one", "agents.example:9443", "one.agents.example"},
-                {"", "10.0.0.1:9443", "10.0.0.1"},
-                {"", "[fd00::1]:9443", "fd00::1"},
-                {"", ":9443", NULL},
-                {"", "agents.example", NULL}};
-
-    (void)state;
-    dns.answered = dns.asked + DC_LEN(rows); /* at once */
-    dns.answer = EAI_NONAME;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_gw_addresses a = {0};
-        struct dc_err err = {0};
-
-        assert_int_equal(dc_gw_resolve("--agent", rows[i].below, rows[i].name, &a, &err), -1);
-        assert_int_equal(err.kind, rows[i].host ? DC_NOT_FOUND : DC_BAD_INPUT);
-        if (rows[i].host)
-            assert_string_equal(dns.host, rows[i].host);
-    }
-    dns.answered = dns.asked;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(agent_addresses_give_the_host_to_resolve),
-        cmocka_unit_test(resolver_is_not_ready_before_dns_answers),
-        cmocka_unit_test(resolver_handles_missing_agents_and_stops_during_a_lookup),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

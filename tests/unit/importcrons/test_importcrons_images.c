@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_importcrons_images.c - the facts about a golden image that decide on its deletion. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -70,7 +71,7 @@ static void list_images(struct scene *s)
     scene_add(s, !dc_ic_observe_image(s->view, scene_get(s, "cron"), NAME, &image), "absent");
 }
 
-static void an_import_is_complete_only_with_its_data(void **state)
+TEST(an_import_is_complete_only_with_its_data)
 {
     static const struct scene_case rows[] = {
         {"a succeeded DataVolume", "", "complete"},
@@ -116,11 +117,10 @@ static void an_import_is_complete_only_with_its_data(void **state)
          "waiting may_have_data"},
     };
 
-    (void)state;
     scene_check(CRON, rows, DC_LEN(rows), list_images);
 }
 
-static void a_snapshot_replaces_only_the_pvc_that_it_was_taken_of(void **state)
+TEST(a_snapshot_replaces_only_the_pvc_that_it_was_taken_of)
 {
     static const struct scene_case rows[] = {
         {"a ready snapshot of the PVC", "vs" USED "t", "complete snapshot has_claim used=t"},
@@ -150,7 +150,6 @@ static void a_snapshot_replaces_only_the_pvc_that_it_was_taken_of(void **state)
          "running snapshot may_have_data"},
     };
 
-    (void)state;
     scene_check(CRON SNAPSHOT, rows, DC_LEN(rows), list_images);
 }
 
@@ -164,7 +163,7 @@ static void prefer_claim(struct scene *s)
         describe_image(s, &image);
 }
 
-static void a_pvc_replaces_only_a_snapshot_with_the_same_data(void **state)
+TEST(a_pvc_replaces_only_a_snapshot_with_the_same_data)
 {
     static const struct scene_case rows[] = {
         {"the snapshot's own PVC", "vs" USED "t", "complete has_snapshot used=t"},
@@ -178,11 +177,10 @@ static void a_pvc_replaces_only_a_snapshot_with_the_same_data(void **state)
         {"no DataVolume", "dv=null", "no DataVolume"},
     };
 
-    (void)state;
     scene_check(CRON SNAPSHOT, rows, DC_LEN(rows), prefer_claim);
 }
 
-static void an_image_is_needed_while_others_reference_it(void **state)
+TEST(an_image_is_needed_while_others_reference_it)
 {
     static const struct scene_case rows[] = {
         {"another DataSource", READS("DataSource", "pvc"), "complete needed"},
@@ -211,7 +209,6 @@ static void an_image_is_needed_while_others_reference_it(void **state)
          "complete needed"},
     };
 
-    (void)state;
     scene_check(CRON, rows, DC_LEN(rows), list_images);
 }
 
@@ -227,7 +224,7 @@ static void choose_name(struct scene *s)
 /* The name with the hash of the StorageClass "fast". */
 #define FAST NAME "-115dc3"
 
-static void an_image_in_another_storage_class_gets_another_name(void **state)
+TEST(an_image_in_another_storage_class_gets_another_name)
 {
     static const struct scene_case rows[] = {
         {"no default class", "", NAME},
@@ -240,7 +237,6 @@ static void an_image_in_another_storage_class_gets_another_name(void **state)
         {"the suffixed name exists already", "default=fast dv.metadata.name=" FAST, FAST},
     };
 
-    (void)state;
     scene_check(CRON, rows, DC_LEN(rows), choose_name);
 }
 
@@ -264,7 +260,7 @@ static void check_ownership(struct scene *s)
     "=sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef "
 #define HANDED_OVER NAMED "mine dv.spec.source.persistentVolumeClaimName=disk "
 
-static void the_label_does_not_make_a_copy_an_image(void **state)
+TEST(the_label_does_not_make_a_copy_an_image)
 {
     static const struct scene_case rows[] = {
         {"a regular image", "", "own"},
@@ -290,7 +286,6 @@ static void the_label_does_not_make_a_copy_an_image(void **state)
          HANDED_OVER "as=pvc dv@" DC_DV_ANNOTATION_CREATED_FOR "=x", ""},
     };
 
-    (void)state;
     scene_check(CRON, rows, DC_LEN(rows), check_ownership);
 }
 
@@ -318,13 +313,12 @@ static void list_too_many(struct scene *s)
                      KEEP + DC_IC_SURPLUS_IMAGES);
 }
 
-static void the_list_of_images_is_bounded(void **state)
+TEST(the_list_of_images_is_bounded)
 {
     static const struct scene_case rows[] = {
         {"too many images", "", ""},
     };
 
-    (void)state;
     scene_check(CRON, rows, DC_LEN(rows), list_too_many);
 }
 
@@ -347,7 +341,7 @@ static void plan_removal(struct scene *s)
 #define OTHER_MANAGES "other.kind=DataImportCron other.spec.managedDataSource="
 #define OF_VM         "dv.metadata.ownerReferences=[{'kind':'VirtualMachine'}] "
 
-static void the_datavolume_of_an_unrelated_owner_is_kept(void **state)
+TEST(the_datavolume_of_an_unrelated_owner_is_kept)
 {
     static const struct scene_case rows[] = {
         {"a rejected import", REJECTED, "delete"},
@@ -361,22 +355,5 @@ static void the_datavolume_of_an_unrelated_owner_is_kept(void **state)
         {"that with a VM as its owner", SNAPSHOT OF_VM, ""},
     };
 
-    (void)state;
     scene_check(CRON DESIRED, rows, DC_LEN(rows), plan_removal);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_import_is_complete_only_with_its_data),
-        cmocka_unit_test(a_snapshot_replaces_only_the_pvc_that_it_was_taken_of),
-        cmocka_unit_test(a_pvc_replaces_only_a_snapshot_with_the_same_data),
-        cmocka_unit_test(an_image_is_needed_while_others_reference_it),
-        cmocka_unit_test(an_image_in_another_storage_class_gets_another_name),
-        cmocka_unit_test(the_label_does_not_make_a_copy_an_image),
-        cmocka_unit_test(the_datavolume_of_an_unrelated_owner_is_kept),
-        cmocka_unit_test(the_list_of_images_is_bounded),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_importcrons_objects.c - what is created for a DataImportCron, and what is written to it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "importcrons/objects.h"
+#include "lib/test.h"
 
 #define NOW    "2026-01-31T12:00:00Z"
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -32,7 +27,7 @@ static json_t *make_cron(const char *source, const char *more)
     return cron;
 }
 
-static void the_datavolume_of_an_image_is_pinned_to_its_digest(void **state)
+TEST(the_datavolume_of_an_image_is_pinned_to_its_digest)
 {
     static const struct {
         const char *url, *pinned;
@@ -42,7 +37,6 @@ static void the_datavolume_of_an_image_is_pinned_to_its_digest(void **state)
         {"docker://h/a@sha256:00", "docker://h/a@" DIGEST},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char source[128];
 
@@ -70,7 +64,7 @@ static void the_datavolume_of_an_image_is_pinned_to_its_digest(void **state)
     }
 }
 
-static void the_retention_policy_decides_what_the_cron_owns(void **state)
+TEST(the_retention_policy_decides_what_the_cron_owns)
 {
     static const struct dc_ic_image nothing = {.name = ""};
     dc_autojson json_t *cron =
@@ -78,7 +72,6 @@ static void the_retention_policy_decides_what_the_cron_owns(void **state)
     dc_autojson json_t *image = dc_ic_build_image(cron, "os-0123456789ab", DIGEST, NOW);
     dc_autojson json_t *datasource = dc_ic_build_datasource(cron, &nothing);
 
-    (void)state;
     assert_string_equal(dc_json_str(image, "spec.source.http.url"), "http://h/a");
     assert_non_null(dc_json_find(dc_json_at(image, "metadata.ownerReferences"), "uid", "u-1"));
     assert_non_null(
@@ -86,13 +79,12 @@ static void the_retention_policy_decides_what_the_cron_owns(void **state)
     assert_int_equal(json_object_size(dc_json_at(datasource, "spec.source")), 0);
 }
 
-static void a_poll_is_an_import_labelled_with_its_cron(void **state)
+TEST(a_poll_is_an_import_labelled_with_its_cron)
 {
     dc_autojson json_t *cron =
         make_cron("{\"registry\":{\"url\":\"docker://h/a:1\",\"pullMethod\":\"node\"}}", "{}");
     dc_autojson json_t *import = dc_ic_build_poll(cron);
 
-    (void)state;
     assert_string_equal(dc_json_str(import, "kind"), "Import");
     assert_string_equal(dc_json_str(import, "metadata.name"), "dataimportcron-u-1");
     assert_string_equal(dc_json_str(import, "spec.registry.url"), "docker://h/a:1");
@@ -102,7 +94,7 @@ static void a_poll_is_an_import_labelled_with_its_cron(void **state)
         dc_json_find(dc_json_at(import, "metadata.ownerReferences"), "kind", "DataImportCron"));
 }
 
-static void the_digest_is_derived_from_the_poll_result(void **state)
+TEST(the_digest_is_derived_from_the_poll_result)
 {
     static const struct {
         const char *status, *digest; /* A prefix of the digest. */
@@ -112,7 +104,6 @@ static void the_digest_is_derived_from_the_poll_result(void **state)
         {"{}", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *status = json_loads(rows[i].status, 0, NULL);
         dc_autojson json_t *import = json_pack("{sO}", "status", status);
@@ -124,7 +115,7 @@ static void the_digest_is_derived_from_the_poll_result(void **state)
     }
 }
 
-static void the_status_records_only_completed_imports(void **state)
+TEST(the_status_records_only_completed_imports)
 {
     const struct dc_ic_plan plan = {.last_poll_s = 86400,
                                     .progressing = {false, "NoImport", "none"},
@@ -134,7 +125,6 @@ static void the_status_records_only_completed_imports(void **state)
     dc_autojson json_t *cron = make_cron("{}", "{}");
     dc_autojson json_t *running = dc_ic_build_status(&o, &plan, cron, NOW);
 
-    (void)state;
     assert_string_equal(dc_json_str(running, "lastExecutionTimestamp"), "1970-01-02T00:00:00Z");
     assert_string_equal(
         dc_json_str(json_array_get(dc_json_at(running, "currentImports"), 0), "DataVolumeName"),
@@ -154,7 +144,7 @@ static void the_status_records_only_completed_imports(void **state)
     assert_string_equal(dc_json_str(next, "lastImportTimestamp"), NOW);
 }
 
-static void patches_record_the_digest_and_switch_the_datasource(void **state)
+TEST(patches_record_the_digest_and_switch_the_datasource)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
     dc_autojson json_t *noted = dc_ic_build_digest_patch(DIGEST, 86400);
@@ -167,7 +157,6 @@ static void patches_record_the_digest_and_switch_the_datasource(void **state)
     image.snapshot = true;
     dc_autojson json_t *to_snapshot = dc_ic_datasource_patch(cron, datasource, &image);
 
-    (void)state;
     assert_string_equal(dc_json_annotation(noted, DC_IC_ANNOTATION_DIGEST), DIGEST);
     assert_string_equal(dc_json_annotation(noted, DC_IC_ANNOTATION_NEXT_POLL),
                         "1970-01-02T00:00:00Z");
@@ -181,7 +170,7 @@ static void patches_record_the_digest_and_switch_the_datasource(void **state)
 }
 
 /* The PVC has the labels of the container image. */
-static void an_image_snapshot_gets_the_labels_of_its_pvc(void **state)
+TEST(an_image_snapshot_gets_the_labels_of_its_pvc)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
     dc_autojson json_t *claim = json_loads(
@@ -191,7 +180,6 @@ static void an_image_snapshot_gets_the_labels_of_its_pvc(void **state)
         0, NULL);
     dc_autojson json_t *made = dc_ic_build_snapshot(cron, "os-1", claim, "class", NOW);
 
-    (void)state;
     assert_string_equal(dc_json_str(made, "spec.source.persistentVolumeClaimName"), "os-1");
     assert_string_equal(dc_json_str(made, "spec.volumeSnapshotClassName"), "class");
     assert_non_null(dc_json_label(made, DC_DS_LABEL_CRON));
@@ -214,7 +202,7 @@ static json_t *make_cron_of_account(const char *source, const char *account)
     return cron;
 }
 
-static void only_a_source_in_another_namespace_needs_permission(void **state)
+TEST(only_a_source_in_another_namespace_needs_permission)
 {
     static const struct {
         const char *source, *foreign;
@@ -226,7 +214,6 @@ static void only_a_source_in_another_namespace_needs_permission(void **state)
         {"{\"pvc\":{\"name\":\"a\",\"namespace\":\"o\"}}", "o"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *cron = make_cron_of_account(rows[i].source, NULL);
         const char *foreign = dc_ic_foreign_namespace(cron);
@@ -236,7 +223,7 @@ static void only_a_source_in_another_namespace_needs_permission(void **state)
     }
 }
 
-static void the_access_review_specifies_account_and_resource(void **state)
+TEST(the_access_review_specifies_account_and_resource)
 {
     static const struct {
         const char *account, *expected;
@@ -259,7 +246,6 @@ static void the_access_review_specifies_account_and_resource(void **state)
          DC_IC_MAY_RUN_PODS},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *cron = make_cron_of_account(
             "{\"pvc\":{\"name\":\"a\",\"namespace\":\"o\"}}", rows[i].account);
@@ -270,21 +256,4 @@ static void the_access_review_specifies_account_and_resource(void **state)
         assert_true(json_equal(json_object_get(review, "spec"), expected));
         assert_string_equal(dc_json_str(review, "kind"), "SubjectAccessReview");
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_datavolume_of_an_image_is_pinned_to_its_digest),
-        cmocka_unit_test(the_retention_policy_decides_what_the_cron_owns),
-        cmocka_unit_test(a_poll_is_an_import_labelled_with_its_cron),
-        cmocka_unit_test(the_digest_is_derived_from_the_poll_result),
-        cmocka_unit_test(the_status_records_only_completed_imports),
-        cmocka_unit_test(patches_record_the_digest_and_switch_the_datasource),
-        cmocka_unit_test(an_image_snapshot_gets_the_labels_of_its_pvc),
-        cmocka_unit_test(only_a_source_in_another_namespace_needs_permission),
-        cmocka_unit_test(the_access_review_specifies_account_and_resource),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

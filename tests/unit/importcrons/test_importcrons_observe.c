@@ -2,16 +2,11 @@
 /*
  * test_importcrons_observe.c - how a DataImportCron and its objects are read from the caches.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "importcrons/observe.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -48,7 +43,7 @@ static void observe_cron(struct world *w, struct dc_ic_observation *ret)
                   ret);
 }
 
-static void the_poll_state_comes_from_the_imports_status(void **state)
+TEST(the_poll_state_comes_from_the_imports_status)
 {
     static const struct {
         const char *name;
@@ -70,7 +65,6 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
          "neither an ETag nor a date"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observation s;
         struct world w;
@@ -98,7 +92,7 @@ static void the_poll_state_comes_from_the_imports_status(void **state)
 #define SECRET PLAIN ",\"secretRef\":\"s\""
 
 /* The polls of other DataImportCrons began at 1970-01-12T13:46:40Z or later. */
-static void a_recent_poll_of_the_same_source_is_shared(void **state)
+TEST(a_recent_poll_of_the_same_source_is_shared)
 {
     static const struct {
         const char *name;
@@ -122,7 +116,6 @@ static void a_recent_poll_of_the_same_source_is_shared(void **state)
          true, DC_IC_POLL_RUNNING},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observation s;
         struct world w;
@@ -157,12 +150,11 @@ static void a_recent_poll_of_the_same_source_is_shared(void **state)
 #define WANTED(more, status) \
     "{" META("os-0123456789ab", LABEL("cron") more) ",\"status\":{" status "}}"
 
-static void images_are_observed_with_their_state_and_problem(void **state)
+TEST(images_are_observed_with_their_state_and_problem)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     observe_cron(&w, &s);
@@ -187,12 +179,11 @@ static void images_are_observed_with_their_state_and_problem(void **state)
 }
 
 /* Earlier releases of CDI deleted the DataVolumes of images. */
-static void a_pvc_without_a_datavolume_counts_as_an_image(void **state)
+TEST(a_pvc_without_a_datavolume_counts_as_an_image)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     put_object(&w, DC_KUBE_PVC,
@@ -217,12 +208,11 @@ static void a_pvc_without_a_datavolume_counts_as_an_image(void **state)
     view_end(w.view);
 }
 
-static void more_images_are_observed_than_are_to_be_kept(void **state)
+TEST(more_images_are_observed_than_are_to_be_kept)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     json_t *cron = json_loads(CRON("cron", WANTS, REGISTRY, ""), 0, NULL);
     json_object_set_new(json_object_get(cron, "spec"), "importsToKeep", json_integer(100));
@@ -237,12 +227,11 @@ static void more_images_are_observed_than_are_to_be_kept(void **state)
 }
 
 /* The snapshot also outlives the DataVolume. */
-static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
+TEST(a_ready_snapshot_replaces_the_datavolume_of_its_name)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     put_object(&w, DC_KUBE_SNAPSHOT, WANTED("", ""));
@@ -272,7 +261,7 @@ static void a_ready_snapshot_replaces_the_datavolume_of_its_name(void **state)
 }
 
 /* The image is imported again. If the class changes back, the first one is reused. */
-static void a_new_default_class_gets_its_own_image(void **state)
+TEST(a_new_default_class_gets_its_own_image)
 {
 #define CLASS(name, version, is)                                                               \
     "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"resourceVersion\":\"" version \
@@ -281,7 +270,6 @@ static void a_new_default_class_gets_its_own_image(void **state)
     struct world w;
     char text[256], other[DC_IC_IMAGE_NAME_SIZE];
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     put_object(&w, DC_KUBE_STORAGECLASS, CLASS("slow", "1", "true"));
@@ -312,7 +300,7 @@ static void a_new_default_class_gets_its_own_image(void **state)
     view_end(w.view);
 }
 
-static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
+TEST(an_image_is_needed_while_a_clone_or_pvc_reads_it)
 {
 #define CLONE(more)                                                                  \
     "{" META("c", more) ",\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," \
@@ -338,7 +326,6 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
          READER("PersistentVolumeClaim", "os-ba9876543210", "Bound"), false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observation s;
         struct world w;
@@ -365,7 +352,7 @@ static void an_image_is_needed_while_a_clone_or_pvc_reads_it(void **state)
 #define NAMES_OLD "\"spec\":{\"source\":{\"pvc\":{\"name\":\"" OLD "\"}}}"
 
 /* Each row has an outdated DataVolume without a status, and one more object. */
-static void an_outdated_image_that_others_reference_is_needed(void **state)
+TEST(an_outdated_image_that_others_reference_is_needed)
 {
     static const struct {
         const char *name;
@@ -389,7 +376,6 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
          false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observation s;
         struct world w;
@@ -408,12 +394,11 @@ static void an_outdated_image_that_others_reference_is_needed(void **state)
     }
 }
 
-static void an_unrelated_pvc_with_an_images_name_is_a_conflict(void **state)
+TEST(an_unrelated_pvc_with_an_images_name_is_a_conflict)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     put_object(&w, DC_KUBE_PVC, "{" META("os-0123456789ab", "") "}");
@@ -423,7 +408,7 @@ static void an_unrelated_pvc_with_an_images_name_is_a_conflict(void **state)
     view_end(w.view);
 }
 
-static void the_cron_that_manages_a_datasource_is_determined(void **state)
+TEST(the_cron_that_manages_a_datasource_is_determined)
 {
     static const struct {
         const char *name;
@@ -439,7 +424,6 @@ static void the_cron_that_manages_a_datasource_is_determined(void **state)
          CRON("other", "", REGISTRY, ""), DC_IC_OTHER_CRON},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observation s;
         struct world w;
@@ -457,12 +441,11 @@ static void the_cron_that_manages_a_datasource_is_determined(void **state)
     }
 }
 
-static void a_pvc_can_be_the_source_of_a_cron(void **state)
+TEST(a_pvc_can_be_the_source_of_a_cron)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", "\"pvc\":{\"name\":\"disk\"}", ""));
     observe_cron(&w, &s);
@@ -482,12 +465,11 @@ static void a_pvc_can_be_the_source_of_a_cron(void **state)
     view_end(w.view);
 }
 
-static void a_schedule_for_a_nonexistent_date_is_invalid(void **state)
+TEST(a_schedule_for_a_nonexistent_date_is_invalid)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON,
                "{" META("cron", "") ",\"spec\":{\"schedule\":\"0 0 30 2 *\"}}");
@@ -496,12 +478,11 @@ static void a_schedule_for_a_nonexistent_date_is_invalid(void **state)
     view_end(w.view);
 }
 
-static void poll_times_and_limits_are_read_from_the_cron(void **state)
+TEST(poll_times_and_limits_are_read_from_the_cron)
 {
     struct dc_ic_observation s;
     struct world w;
 
-    (void)state;
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON,
                CRON("cron",
@@ -513,26 +494,4 @@ static void poll_times_and_limits_are_read_from_the_cron(void **state)
     assert_int_equal(s.observed.asked_s, 2 * 86400);
     assert_int_equal(s.observed.keep, 3);
     view_end(w.view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_poll_state_comes_from_the_imports_status),
-        cmocka_unit_test(a_recent_poll_of_the_same_source_is_shared),
-        cmocka_unit_test(images_are_observed_with_their_state_and_problem),
-        cmocka_unit_test(a_pvc_without_a_datavolume_counts_as_an_image),
-        cmocka_unit_test(more_images_are_observed_than_are_to_be_kept),
-        cmocka_unit_test(a_ready_snapshot_replaces_the_datavolume_of_its_name),
-        cmocka_unit_test(a_new_default_class_gets_its_own_image),
-        cmocka_unit_test(an_image_is_needed_while_a_clone_or_pvc_reads_it),
-        cmocka_unit_test(an_outdated_image_that_others_reference_is_needed),
-        cmocka_unit_test(an_unrelated_pvc_with_an_images_name_is_a_conflict),
-        cmocka_unit_test(the_cron_that_manages_a_datasource_is_determined),
-        cmocka_unit_test(a_pvc_can_be_the_source_of_a_cron),
-        cmocka_unit_test(a_schedule_for_a_nonexistent_date_is_invalid),
-        cmocka_unit_test(poll_times_and_limits_are_read_from_the_cron),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,9 @@
  * test_importcrons_own_images.c - whether an object with a DataImportCron's label is its image
  * or a copy of one.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "importcrons/images.h"
+#include "lib/test.h"
 
 #define IMAGE     "os-0123456789ab"
 #define NOTED     "\"annotations\":{\"" DC_IC_ANNOTATION_DIGEST "\":\"sha256:0123456789abcdef\"}"
@@ -45,7 +39,7 @@ static bool is_own(enum dc_kube_kind kind, const char *name, const char *metadat
     return dc_ic_is_own_image(cron, object, kind, "fast");
 }
 
-static void images_of_the_cron_are_told_apart_from_copies(void **state)
+TEST(images_of_the_cron_are_told_apart_from_copies)
 {
     static const struct {
         const char *name, *metadata, *spec;
@@ -79,28 +73,17 @@ static void images_of_the_cron_are_told_apart_from_copies(void **state)
         {"nightly", OWNER("WorkloadSnapshot"), OF("disk"), DC_KUBE_SNAPSHOT, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         if (is_own(rows[i].kind, rows[i].name, rows[i].metadata, rows[i].spec) != rows[i].own)
             fail_msg("row %zu: %s", i, rows[i].name);
 }
 
-static void an_image_in_another_class_is_recognised_as_ours(void **state)
+TEST(an_image_in_another_class_is_recognised_as_ours)
 {
     dc_autojson json_t *cron = make_cron();
     char name[DC_IC_IMAGE_NAME_SIZE];
 
-    (void)state;
     (void)dc_ic_image_name(cron, "sha256:0123456789abcdef", "fast", name);
     assert_true(is_own(DC_KUBE_DATAVOLUME, name, NOTED, ""));
     assert_true(is_own(DC_KUBE_SNAPSHOT, name, "", OF(IMAGE)));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(images_of_the_cron_are_told_apart_from_copies),
-        cmocka_unit_test(an_image_in_another_class_is_recognised_as_ours)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

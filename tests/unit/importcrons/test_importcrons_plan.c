@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_importcrons_plan.c - the next action for a DataImportCron, and its status. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "importcrons/plan.h"
+#include "lib/test.h"
 
 #define HOUR 3600
 #define NOON (1000 * 24 * HOUR + 12 * HOUR) /* Noon on an arbitrary day. */
@@ -67,7 +62,7 @@ static void expect(const struct dc_ic_observed *o, const char *action, const cha
 
 /* --- Polls --- */
 
-static void a_poll_starts_when_it_is_due_or_requested(void **state)
+TEST(a_poll_starts_when_it_is_due_or_requested)
 {
     static const struct {
         const char *name;
@@ -98,7 +93,6 @@ static void a_poll_starts_when_it_is_due_or_requested(void **state)
          NOON + 90},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observed o = make_settled();
         struct dc_err err = {0};
@@ -116,12 +110,11 @@ static void a_poll_starts_when_it_is_due_or_requested(void **state)
     }
 }
 
-static void polls_of_different_crons_are_spread_over_time(void **state)
+TEST(polls_of_different_crons_are_spread_over_time)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_ic_plan p;
 
-    (void)state;
     o.spread = 500;
     dc_ic_plan_next(&o, &p);
     assert_int_equal(p.next_poll_s, NOON + HOUR + 30);
@@ -130,7 +123,7 @@ static void polls_of_different_crons_are_spread_over_time(void **state)
     assert_int_equal(p.next_poll_s, NOON + 105);
 }
 
-static void a_poll_is_started_recorded_and_ended(void **state)
+TEST(a_poll_is_started_recorded_and_ended)
 {
     static const struct {
         const char *name;
@@ -157,7 +150,6 @@ static void a_poll_is_started_recorded_and_ended(void **state)
         {"the poll is already ending", DC_IC_POLL_ENDING, "", 0, NOON + HOUR, "rest"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
@@ -176,7 +168,7 @@ static void a_poll_is_started_recorded_and_ended(void **state)
 }
 
 /* The poll belongs to another cron, which may delete it at any time. */
-static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
+TEST(a_shared_poll_counts_once_its_digest_is_recorded)
 {
     static const struct {
         const char *name;
@@ -198,7 +190,6 @@ static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
          NOON + 2 * HOUR, NOON + HOUR, "rest", NOON + HOUR},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
@@ -216,12 +207,11 @@ static void a_shared_poll_counts_once_its_digest_is_recorded(void **state)
     }
 }
 
-static void a_single_failed_poll_is_not_reported(void **state)
+TEST(a_single_failed_poll_is_not_reported)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_ic_plan p;
 
-    (void)state;
     o.poll.state = DC_IC_POLL_RUNNING;
     o.poll.begun_s = o.now_s = NOON + HOUR;
     o.poll.problem = "no answer";
@@ -245,12 +235,11 @@ static void a_single_failed_poll_is_not_reported(void **state)
  * Either no agent responds, so there is no error to report, or the next scheduled poll is far
  * away.
  */
-static void an_overdue_poll_is_reported_as_failed(void **state)
+TEST(an_overdue_poll_is_reported_as_failed)
 {
     struct dc_ic_observed o = make_settled();
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_schedule_parse("@yearly", &o.schedule, &err), 0);
     o.poll.state = DC_IC_POLL_RUNNING;
     o.asked_s = NOON + 60;
@@ -266,11 +255,10 @@ static void an_overdue_poll_is_reported_as_failed(void **state)
 
 /* --- Images --- */
 
-static void an_obstacle_to_an_import_is_reported(void **state)
+TEST(an_obstacle_to_an_import_is_reported)
 {
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.datasource.image = "os-old";
     o.datasource.refusal = "denied by a policy";
     expect(&o, "move datasource", "Outdated");
@@ -279,11 +267,10 @@ static void an_obstacle_to_an_import_is_reported(void **state)
     expect(&o, "rest", "Outdated");
 }
 
-static void a_new_digest_is_imported_and_then_published(void **state)
+TEST(a_new_digest_is_imported_and_then_published)
 {
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     expect(&o, "rest", "UpToDate");
     o.datasource.image = "os-old";
     o.has_image = false;
@@ -306,11 +293,10 @@ static void a_new_digest_is_imported_and_then_published(void **state)
     expect(&o, "rest", "ImportProgressing");
 }
 
-static void only_a_datasource_of_this_cron_is_updated(void **state)
+TEST(only_a_datasource_of_this_cron_is_updated)
 {
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.datasource.image = "os-old";
     o.datasource.state = DC_IC_NO_DATASOURCE;
     expect(&o, "create datasource", "UpToDate");
@@ -321,7 +307,7 @@ static void only_a_datasource_of_this_cron_is_updated(void **state)
     expect(&o, "rest", "ErrDataSourceAlreadyManaged");
 }
 
-static void each_import_step_has_its_progressing_reason(void **state)
+TEST(each_import_step_has_its_progressing_reason)
 {
     static const char *const reasons[] = {
         [DC_IC_WAITING] = "ImportScheduled",
@@ -330,7 +316,6 @@ static void each_import_step_has_its_progressing_reason(void **state)
         [DC_IC_COMPLETE] = "NoImport",
     };
 
-    (void)state;
     for (unsigned step = DC_IC_WAITING; step < DC_LEN(reasons); step++) {
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
@@ -342,11 +327,10 @@ static void each_import_step_has_its_progressing_reason(void **state)
     }
 }
 
-static void an_invalid_spec_is_reported_and_nothing_is_done(void **state)
+TEST(an_invalid_spec_is_reported_and_nothing_is_done)
 {
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.schedule_problem = "minute \"60\"";
     expect(&o, "rest", "InvalidSchedule");
     o.schedule_problem = "";
@@ -427,11 +411,10 @@ static const struct {
      NULL},
 };
 
-static void the_oldest_unneeded_image_is_removed(void **state)
+TEST(the_oldest_unneeded_image_is_removed)
 {
     const struct dc_ic_image current = IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(removal_rows); i++) {
         const struct dc_ic_image images[] = {removal_rows[i].images[0], current,
                                              removal_rows[i].images[1],
@@ -457,12 +440,11 @@ static void the_oldest_unneeded_image_is_removed(void **state)
  * For all combinations of three images, the current one, the next one and those being cloned
  * stay.
  */
-static void an_image_that_is_in_use_is_never_removed(void **state)
+TEST(an_image_that_is_in_use_is_never_removed)
 {
     static const char *const names[] = {"a", "b", "c", ""};
     unsigned removals = 0;
 
-    (void)state;
     for (unsigned bits = 0; bits < 1u << 15; bits++) {
         struct dc_ic_observed o = make_settled();
         struct dc_ic_image images[3];
@@ -497,13 +479,12 @@ static void an_image_that_is_in_use_is_never_removed(void **state)
 }
 
 /* The DataSource references nothing, and the new import fails. */
-static void the_last_good_image_stays(void **state)
+TEST(the_last_good_image_stays)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_FAILED, false, false),
                                    IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.images = images;
     o.n_images = DC_LEN(images);
     o.image = images[0];
@@ -516,13 +497,12 @@ static void the_last_good_image_stays(void **state)
 }
 
 /* It is also not the next image to be deleted. */
-static void an_older_image_is_reused_when_the_tag_moves_back(void **state)
+TEST(an_older_image_is_reused_when_the_tag_moves_back)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
                                    IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.images = images;
     o.n_images = DC_LEN(images);
     o.keep = 1;
@@ -536,13 +516,12 @@ static void an_older_image_is_reused_when_the_tag_moves_back(void **state)
 }
 
 /* The PVC stays as long as anything reads it. */
-static void an_image_moves_from_pvc_to_snapshot_step_by_step(void **state)
+TEST(an_image_moves_from_pvc_to_snapshot_step_by_step)
 {
     struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_COMPLETE, false, false),
                                    IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
     struct dc_ic_observed o = make_settled();
 
-    (void)state;
     o.images = images;
     o.n_images = DC_LEN(images);
     o.image = images[0];
@@ -572,28 +551,4 @@ static void an_image_moves_from_pvc_to_snapshot_step_by_step(void **state)
     o.keep = 3;
     o.wants_snapshots = false;
     expect(&o, "rest", "UpToDate");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_poll_starts_when_it_is_due_or_requested),
-        cmocka_unit_test(polls_of_different_crons_are_spread_over_time),
-        cmocka_unit_test(a_poll_is_started_recorded_and_ended),
-        cmocka_unit_test(a_shared_poll_counts_once_its_digest_is_recorded),
-        cmocka_unit_test(a_single_failed_poll_is_not_reported),
-        cmocka_unit_test(a_new_digest_is_imported_and_then_published),
-        cmocka_unit_test(only_a_datasource_of_this_cron_is_updated),
-        cmocka_unit_test(each_import_step_has_its_progressing_reason),
-        cmocka_unit_test(an_invalid_spec_is_reported_and_nothing_is_done),
-        cmocka_unit_test(an_image_moves_from_pvc_to_snapshot_step_by_step),
-        cmocka_unit_test(the_oldest_unneeded_image_is_removed),
-        cmocka_unit_test(an_image_that_is_in_use_is_never_removed),
-        cmocka_unit_test(an_older_image_is_reused_when_the_tag_moves_back),
-        cmocka_unit_test(an_overdue_poll_is_reported_as_failed),
-        cmocka_unit_test(an_obstacle_to_an_import_is_reported),
-        cmocka_unit_test(the_last_good_image_stays),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

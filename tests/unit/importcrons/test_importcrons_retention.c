@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_importcrons_retention.c - which golden images may be deleted, given the plan's facts. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "importcrons/retention.h"
+#include "lib/test.h"
 
 /*
  * An image is a digit, which is its name and its time of last use, followed by traits:
@@ -89,7 +86,7 @@ static void check_rows(const struct row *rows, size_t n)
     }
 }
 
-static void old_images_are_deleted_when_enough_newer_ones_are_complete(void **state)
+TEST(old_images_are_deleted_when_enough_newer_ones_are_complete)
 {
     static const struct row rows[] = {
         {"the oldest goes", "1 2 3", "3", "3", 2, 0, "1"},
@@ -112,11 +109,10 @@ static void old_images_are_deleted_when_enough_newer_ones_are_complete(void **st
         {"an image in an unknown state", "1? 3", "3", "3", 1, 0, ""},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void the_desired_image_is_retried_only_if_it_has_no_data(void **state)
+TEST(the_desired_image_is_retried_only_if_it_has_no_data)
 {
     static const struct row rows[] = {
         {"still importing", "3r", "3r", "0", 1, 0, ""},
@@ -128,11 +124,10 @@ static void the_desired_image_is_retried_only_if_it_has_no_data(void **state)
         {"it is not created yet", "3r", "3ro", "0", 1, NOT_CREATED, ""},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_it(void **state)
+TEST(the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_it)
 {
     static const struct row rows[] = {
         {"the published snapshot replaces the PVC", "3sc", "3s", "3s", 3, 0, "PVC 3"},
@@ -158,17 +153,5 @@ static void the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_i
         {"an older snapshot without a PVC", "2s 3", "3", "3", 3, WANTS_PVCS, ""},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(old_images_are_deleted_when_enough_newer_ones_are_complete),
-        cmocka_unit_test(the_desired_image_is_retried_only_if_it_has_no_data),
-        cmocka_unit_test(the_pvc_or_snapshot_of_an_image_is_deleted_once_the_other_replaces_it),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

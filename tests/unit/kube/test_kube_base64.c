@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Base64 as in Secrets and kubeconfigs. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
-static void valid_base64_is_decoded_and_encoded(void **state)
+TEST(valid_base64_is_decoded_and_encoded)
 {
     static const struct {
         const char *text, *plain;
@@ -29,7 +24,6 @@ static void valid_base64_is_decoded_and_encoded(void **state)
         {" Z g = = ", "f"},
         {"+/8=", "\xfb\xff"},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         dc_autofree char *plain = NULL;
@@ -44,12 +38,11 @@ static void valid_base64_is_decoded_and_encoded(void **state)
     }
 }
 
-static void invalid_base64_is_rejected(void **state)
+TEST(invalid_base64_is_rejected)
 {
     static const char *const cases[] = {
         "Z",    "Zg",    "Zg=",   "Zm9",       "Zg===", "Zm9v=",   "=",
         "Z-8=", "Zg==x", "Zm9vZ", "Zm9v=Zm9v", "é",     "Zg=\x01="};
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         char *plain = NULL;
@@ -61,12 +54,11 @@ static void invalid_base64_is_rejected(void **state)
     }
 }
 
-static void a_nul_byte_is_accepted_only_if_the_length_is_returned(void **state)
+TEST(a_nul_byte_is_accepted_only_if_the_length_is_returned)
 {
     struct dc_err err = {0};
     char *plain = NULL;
     size_t len = 0;
-    (void)state;
 
     assert_int_equal(dc_base64_decode("YQBi", &plain, NULL, &err), -1);
     dc_err_clear(&err);
@@ -74,14 +66,4 @@ static void a_nul_byte_is_accepted_only_if_the_length_is_returned(void **state)
     assert_int_equal(len, 3);
     assert_memory_equal(plain, "a\0b", 4);
     free(plain);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(valid_base64_is_decoded_and_encoded),
-        cmocka_unit_test(invalid_base64_is_rejected),
-        cmocka_unit_test(a_nul_byte_is_accepted_only_if_the_length_is_returned),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

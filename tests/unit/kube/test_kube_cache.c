@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The cache's contents and notifications after each event and list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <malloc.h>
 #include <stdio.h>
@@ -16,6 +10,7 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/cache.h"
+#include "lib/test.h"
 
 static char told[1024]; /* "+n/a.1 ~n/a.1>2 -n/a.2 " */
 
@@ -105,9 +100,8 @@ static void drop(const char *name, const char *uid)
     assert_int_equal(dc_kube_cache_drop(cache, j, &err), 0);
 }
 
-static void watch_events_add_update_and_remove_objects(void **state)
+TEST_WITH(watch_events_add_update_and_remove_objects, set_up, tear_down)
 {
-    (void)state;
     put("a", "u1", "1");
     is_told("+n/a.1 ");
     dc_autojson json_t *kept = json_incref(dc_kube_cache_get(cache, "n", "a"));
@@ -135,6 +129,8 @@ static void watch_events_add_update_and_remove_objects(void **state)
     assert_int_equal(dc_kube_cache_count(cache), 0);
     assert_null(dc_kube_cache_by_uid(cache, "u2"));
 }
+ADD_TEST(cmocka_unit_test_setup_teardown(watch_events_add_update_and_remove_objects,
+                                         set_up_packed, tear_down));
 
 static void page(json_t *items)
 {
@@ -143,10 +139,9 @@ static void page(json_t *items)
     assert_int_equal(dc_kube_cache_list_page(cache, owned, &err), 0);
 }
 
-static void a_list_replaces_the_content_when_it_is_committed(void **state)
+TEST_WITH(a_list_replaces_the_content_when_it_is_committed, set_up, tear_down)
 {
     size_t n = 0;
-    (void)state;
 
     put("same", "u1", "1");
     put("newer", "u2", "2");
@@ -172,6 +167,8 @@ static void a_list_replaces_the_content_when_it_is_committed(void **state)
         assert_non_null(dc_json_str(dc_kube_cache_object(it), "kind"));
     assert_int_equal(n, 4);
 }
+ADD_TEST(cmocka_unit_test_setup_teardown(a_list_replaces_the_content_when_it_is_committed,
+                                         set_up_packed, tear_down));
 
 static void change(const char *name, const char *uid, const char *version, bool deleted)
 {
@@ -181,9 +178,8 @@ static void change(const char *name, const char *uid, const char *version, bool 
 }
 
 /* Events come before and after the pages that have their objects. */
-static void changes_during_a_list_are_not_lost(void **state)
+TEST_WITH(changes_during_a_list_are_not_lost, set_up_packed, tear_down)
 {
-    (void)state;
     put("old", "u0", "1");
     is_told("+n/old.1 ");
     dc_kube_cache_list_begin(cache);
@@ -199,9 +195,8 @@ static void changes_during_a_list_are_not_lost(void **state)
     is_told("-n/old.1 +n/b.12 +n/c.14 ");
 }
 
-static void published_pages_of_an_unfinished_list_are_visible(void **state)
+TEST_WITH(published_pages_of_an_unfinished_list_are_visible, set_up_packed, tear_down)
 {
-    (void)state;
     dc_kube_cache_list_begin(cache);
     page(json_pack("[o, o]", object("a", "u1", "1"), object("b", "u2", "2")));
     dc_kube_cache_list_publish(cache);
@@ -216,9 +211,8 @@ static void published_pages_of_an_unfinished_list_are_visible(void **state)
     is_told("-n/a.1 ");
 }
 
-static void an_iteration_can_be_paused_and_resumed(void **state)
+TEST_WITH(an_iteration_can_be_paused_and_resumed, set_up, tear_down)
 {
-    (void)state;
     put("a", "u1", "1");
     put("b", "u2", "2");
     void *second = dc_kube_cache_next(cache, dc_kube_cache_first(cache));
@@ -232,9 +226,8 @@ static void an_iteration_can_be_paused_and_resumed(void **state)
     assert_ptr_equal(dc_kube_cache_resume(cache, paused), dc_kube_cache_first(cache));
 }
 
-static void invalidated_versions_are_replaced_by_the_next_list(void **state)
+TEST_WITH(invalidated_versions_are_replaced_by_the_next_list, set_up, tear_down)
 {
-    (void)state;
     put("a", "u1", "5");
     put("b", "u2", "9");
     dc_kube_cache_list_begin(cache);
@@ -249,13 +242,12 @@ static void invalidated_versions_are_replaced_by_the_next_list(void **state)
     is_told("");
 }
 
-static void objects_without_name_or_uid_are_rejected(void **state)
+TEST_WITH(objects_without_name_or_uid_are_rejected, set_up, tear_down)
 {
     dc_autojson json_t *no_uid = json_pack("{s:{s:s}}", "metadata", "name", "a");
     dc_autojson json_t *no_name = json_pack("{s:{s:s}}", "metadata", "uid", "u");
     dc_autojson json_t *items = json_pack("[o, O]", object("a", "u", "1"), no_name);
     struct dc_err err = {0};
-    (void)state;
 
     assert_int_equal(dc_kube_cache_put(cache, no_uid, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
@@ -268,13 +260,14 @@ static void objects_without_name_or_uid_are_rejected(void **state)
     assert_int_equal(dc_kube_cache_count(cache), 0);
     is_told("");
 }
+ADD_TEST(cmocka_unit_test_setup_teardown(objects_without_name_or_uid_are_rejected,
+                                         set_up_packed, tear_down));
 
 /* Parsed trees are evicted, but their contents and any references to them stay valid. */
-static void packed_objects_are_parsed_again_unchanged(void **state)
+TEST_WITH(packed_objects_are_parsed_again_unchanged, set_up_packed, tear_down)
 {
     char name[16], uid[16];
     uint64_t number;
-    (void)state;
 
     for (int i = 0; i < 100; i++) {
         (void)snprintf(name, sizeof name, "a%d", i);
@@ -322,11 +315,10 @@ static void packed_objects_are_parsed_again_unchanged(void **state)
     "\"volumeMode\":\"Filesystem\"},\"status\":{\"phase\":\"Bound\"}}"
 
 /* None of the objects is read. */
-static void a_packed_object_needs_little_memory(void **state)
+TEST_WITH(a_packed_object_needs_little_memory, set_up_quiet, tear_down)
 {
     enum { MANY = 2000, MOST = 1536 };
     struct dc_err err = {0};
-    (void)state;
 
     size_t before = mallinfo2().uordblks;
     for (int i = 0; i < MANY; i++) {
@@ -340,9 +332,8 @@ static void a_packed_object_needs_little_memory(void **state)
     assert_in_range(each, 0, MOST);
 }
 
-static void a_name_listed_twice_is_stored_once(void **state)
+TEST_WITH(a_name_listed_twice_is_stored_once, set_up, tear_down)
 {
-    (void)state;
     dc_kube_cache_list_begin(cache);
     page(json_pack("[o, o, o]", object("a", "u1", "1"), object("a", "u1", "2"),
                    object("b", "u2", "1")));
@@ -352,6 +343,8 @@ static void a_name_listed_twice_is_stored_once(void **state)
     is_told("+n/a.1 ~n/a.1>2 +n/b.1 ");
     assert_int_equal(dc_kube_cache_count(cache), 2);
 }
+ADD_TEST(cmocka_unit_test_setup_teardown(a_name_listed_twice_is_stored_once, set_up_packed,
+                                         tear_down));
 
 static void put_version(const char *uid, const char *version, bool deleted)
 {
@@ -366,9 +359,8 @@ static void put_version(const char *uid, const char *version, bool deleted)
 /*
  * Responses have shown a deletion and a new object. Then the watch delivers the earlier events.
  */
-static void a_late_watch_does_not_bring_back_deleted_objects(void **state)
+TEST_WITH(a_late_watch_does_not_bring_back_deleted_objects, set_up, tear_down)
 {
-    (void)state;
     put_version("first", "1", false);
     assert_true(dc_kube_cache_mark_deleted(cache, "first"));
     assert_false(dc_kube_cache_mark_deleted(cache, "unknown"));
@@ -380,40 +372,4 @@ static void a_late_watch_does_not_bring_back_deleted_objects(void **state)
     put_version("second", "5", true);
     put_version("third", "6", false);
     is_told("+n/a.6 ");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(watch_events_add_update_and_remove_objects, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_list_replaces_the_content_when_it_is_committed,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_late_watch_does_not_bring_back_deleted_objects,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(changes_during_a_list_are_not_lost, set_up_packed,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(published_pages_of_an_unfinished_list_are_visible,
-                                        set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(an_iteration_can_be_paused_and_resumed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(invalidated_versions_are_replaced_by_the_next_list,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(objects_without_name_or_uid_are_rejected, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(watch_events_add_update_and_remove_objects,
-                                        set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(a_list_replaces_the_content_when_it_is_committed,
-                                        set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(objects_without_name_or_uid_are_rejected, set_up_packed,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(packed_objects_are_parsed_again_unchanged,
-                                        set_up_packed, tear_down),
-        cmocka_unit_test_setup_teardown(a_packed_object_needs_little_memory, set_up_quiet,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_name_listed_twice_is_stored_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_name_listed_twice_is_stored_once, set_up_packed,
-                                        tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

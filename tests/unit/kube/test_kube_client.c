@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Requests to a scripted server: retries, and when callbacks run. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "kube/client.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "unit/kube/kube_fixture.h"
 
 static struct kube_fixture fx;
@@ -57,10 +52,9 @@ static struct got ask(const struct dc_kube_request *request)
     return g;
 }
 
-static void responses_are_classified_by_their_status(void **state)
+TEST(responses_are_classified_by_their_status)
 {
     static const struct t_reply script[] = {{BODY("{\"metadata\":{\"uid\":\"u\"}}")}};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     struct got g = ask(&get);
@@ -74,7 +68,7 @@ static void responses_are_classified_by_their_status(void **state)
     kube_end(&fx);
 }
 
-static void keeps_managed_fields_only_for_some_reads(void **state)
+TEST(keeps_managed_fields_only_for_some_reads)
 {
     static const struct t_reply script[] = {{BODY("{\"metadata\":{\"managedFields\":[{}]}}")}};
     static const struct {
@@ -89,7 +83,6 @@ static void keeps_managed_fields_only_for_some_reads(void **state)
         {{.verb = DC_KUBE_LIST, .ref = {DC_KUBE_DEPLOYMENT, "n", NULL, NULL}}, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         kube_begin(&fx, script, DC_LEN(script));
         assert_int_equal(ask(&rows[i].request).n_managers, rows[i].n_managers);
@@ -97,14 +90,13 @@ static void keeps_managed_fields_only_for_some_reads(void **state)
     }
 }
 
-static void a_freeze_request_accepts_any_content_type(void **state)
+TEST(a_freeze_request_accepts_any_content_type)
 {
     static const struct t_reply script[] = {{BODY("")}};
     dc_autojson json_t *body = json_object();
     const struct dc_kube_request freeze = {.verb = DC_KUBE_REPLACE,
                                            .ref = {DC_KUBE_RUNNINGMACHINE, "n", "vm", "freeze"},
                                            .body = body};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     assert_int_equal(ask(&freeze).answer, DC_KUBE_DONE);
@@ -113,10 +105,9 @@ static void a_freeze_request_accepts_any_content_type(void **state)
     kube_end(&fx);
 }
 
-static void a_refusal_in_plain_text_is_quoted(void **state)
+TEST(a_refusal_in_plain_text_is_quoted)
 {
     static const struct t_reply script[] = {{.status = 406, BODY("\nnot this\n\n\377type \n")}};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     const struct got g = ask(&get);
@@ -125,12 +116,11 @@ static void a_refusal_in_plain_text_is_quoted(void **state)
     kube_end(&fx);
 }
 
-static void a_request_is_retried_when_the_server_asks_for_it(void **state)
+TEST(a_request_is_retried_when_the_server_asks_for_it)
 {
     static const struct t_reply script[] = {
         {.status = 429}, {.status = 429, BODY("{}")}, {BODY("{\"metadata\":{\"uid\":\"u\"}}")}};
     struct dc_kube_stats stats;
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     struct got g = ask(&get);
@@ -143,13 +133,12 @@ static void a_request_is_retried_when_the_server_asks_for_it(void **state)
     kube_end(&fx);
 }
 
-static void a_refused_eviction_is_left_to_the_caller(void **state)
+TEST(a_refused_eviction_is_left_to_the_caller)
 {
     static const struct t_reply script[] = {{.status = 429}, {BODY("{}")}};
     dc_autojson json_t *body = json_object();
     const struct dc_kube_request eviction = {
         .verb = DC_KUBE_CREATE, .ref = {DC_KUBE_POD, "n", "p", "eviction"}, .body = body};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     assert_int_equal(ask(&eviction).answer, DC_KUBE_CONFLICT);
@@ -175,14 +164,13 @@ static void on_told(void *arg, const struct dc_kube_exchange *x)
 }
 
 /* That includes an attempt without a response. */
-static void every_attempt_is_reported_to_the_observer(void **state)
+TEST(every_attempt_is_reported_to_the_observer)
 {
     static const struct t_reply script[] = {{.status = 429},
                                             {BODY("{}")},
                                             {BODY("{  }"), .cut = true, .cut_after = 2},
                                             {BODY("{}")}};
     struct told t = {0};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     dc_kube_on_exchange(fx.kube, on_told, &t);
@@ -200,11 +188,10 @@ static void every_attempt_is_reported_to_the_observer(void **state)
     kube_end(&fx);
 }
 
-static void retries_end_at_the_deadline(void **state)
+TEST(retries_end_at_the_deadline)
 {
     static const struct t_reply script[] = {{.status = 429}};
     struct dc_kube_request request = get;
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     request.timeout_ms = 2000; /* Enough for one response on a busy machine. */
@@ -217,7 +204,7 @@ static void retries_end_at_the_deadline(void **state)
     kube_end(&fx);
 }
 
-static void an_invalid_response_has_an_unknown_result(void **state)
+TEST(an_invalid_response_has_an_unknown_result)
 {
     static const struct row {
         struct t_reply reply;
@@ -236,7 +223,6 @@ static void an_invalid_response_has_an_unknown_result(void **state)
         {{.status = 500, BODY("{\"message\":\"etcd\"}")}, 500, DC_UNAVAILABLE, "etcd (500)"},
     };
     struct dc_kube_request request = get;
-    (void)state;
 
     request.timeout_ms = 200;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -252,10 +238,9 @@ static void an_invalid_response_has_an_unknown_result(void **state)
     }
 }
 
-static void a_refused_connection_has_an_unknown_result(void **state)
+TEST(a_refused_connection_has_an_unknown_result)
 {
     static const struct t_reply script[] = {{BODY("{}")}};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     free(fx.config.server);
@@ -274,13 +259,12 @@ static void put_token(const char *path, const char *text)
     (void)fclose(f);
 }
 
-static void a_rotated_token_is_used(void **state)
+TEST(a_rotated_token_is_used)
 {
     static const struct t_reply script[] = {{.status = 401}, {BODY("{}")}, {.status = 401}};
     char path[] = "/tmp/decant-client.XXXXXX";
     struct got g = {0};
     struct dc_err err = {0};
-    (void)state;
 
     assert_int_equal(close(mkstemp(path)), 0);
     put_token(path, "first");
@@ -303,11 +287,10 @@ static void a_rotated_token_is_used(void **state)
     kube_end(&fx);
 }
 
-static void a_missing_token_file_fails_requests_but_not_the_client(void **state)
+TEST(a_missing_token_file_fails_requests_but_not_the_client)
 {
     static const struct t_reply script[] = {{BODY("{}")}};
     struct dc_err err = {0};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     dc_kube_free(fx.kube);
@@ -320,14 +303,13 @@ static void a_missing_token_file_fails_requests_but_not_the_client(void **state)
     kube_end(&fx);
 }
 
-static void a_cancelled_request_gets_no_callback(void **state)
+TEST(a_cancelled_request_gets_no_callback)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     struct dc_kube_call *call = NULL;
     struct got g = {0}, waiting = {0};
     struct dc_kube_stats stats;
     struct dc_err err = {0};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     assert_int_equal(dc_kube_start(fx.kube, &get, done, &g, &call, &err), 0);
@@ -352,7 +334,7 @@ static bool come(size_t want)
     return t_server_requests(fx.server) == want;
 }
 
-static void requests_beyond_the_limit_wait_for_a_free_slot(void **state)
+TEST(requests_beyond_the_limit_wait_for_a_free_slot)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     static const struct dc_kube_request lease = {.verb = DC_KUBE_GET,
@@ -361,7 +343,6 @@ static void requests_beyond_the_limit_wait_for_a_free_slot(void **state)
     struct dc_kube_call *calls[150];
     struct dc_err err = {0};
     struct got g = {0};
-    (void)state;
 
     patient.timeout_ms = 60000;
     kube_begin(&fx, script, 1);
@@ -378,25 +359,4 @@ static void requests_beyond_the_limit_wait_for_a_free_slot(void **state)
     assert_true(come(43)); /* one of the three was beside the forty */
     kube_end(&fx);         /* Some requests are still queued. */
     assert_int_equal(g.n, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(responses_are_classified_by_their_status),
-        cmocka_unit_test(keeps_managed_fields_only_for_some_reads),
-        cmocka_unit_test(a_freeze_request_accepts_any_content_type),
-        cmocka_unit_test(a_refusal_in_plain_text_is_quoted),
-        cmocka_unit_test(a_request_is_retried_when_the_server_asks_for_it),
-        cmocka_unit_test(every_attempt_is_reported_to_the_observer),
-        cmocka_unit_test(a_refused_eviction_is_left_to_the_caller),
-        cmocka_unit_test(retries_end_at_the_deadline),
-        cmocka_unit_test(an_invalid_response_has_an_unknown_result),
-        cmocka_unit_test(a_refused_connection_has_an_unknown_result),
-        cmocka_unit_test(a_rotated_token_is_used),
-        cmocka_unit_test(a_missing_token_file_fails_requests_but_not_the_client),
-        cmocka_unit_test(a_cancelled_request_gets_no_callback),
-        cmocka_unit_test(requests_beyond_the_limit_wait_for_a_free_slot),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Valid and invalid kubeconfigs, and a pod's ServiceAccount files. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -16,6 +10,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "kube/config.h"
+#include "lib/test.h"
 
 static char dir[] = "/tmp/decant-kubeconfig.XXXXXX";
 
@@ -60,12 +55,11 @@ static void put(const char *name, const char *text)
     "'123'}}\n"                                                                             \
     "- {name: ux, user: {exec: {command: rm}}}\n"
 
-static void a_context_selects_its_cluster_and_user(void **state)
+TEST(a_context_selects_its_cluster_and_user)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config b = {0}, a = {0}, nobody = {0};
     struct dc_err err = {0};
     char file[128], want[128];
-    (void)state;
 
     put("config", CONTEXTS);
     (void)snprintf(file, sizeof file, "%s/config", dir);
@@ -91,7 +85,7 @@ static void a_context_selects_its_cluster_and_user(void **state)
     assert_null(nobody.token);
 }
 
-static void invalid_kubeconfigs_are_rejected_with_their_reason(void **state)
+TEST(invalid_kubeconfigs_are_rejected_with_their_reason)
 {
 #define ONE(cluster, user)                                                        \
     "current-context: x\ncontexts: [{name: x, context: {cluster: x, user: x}}]\n" \
@@ -125,7 +119,6 @@ static void invalid_kubeconfigs_are_rejected_with_their_reason(void **state)
         {ONE(SERVER ", certificate-authority-data: '?'", ""), NULL, DC_BAD_INPUT,
          "certificate-authority-data: invalid base64"},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_kube_config c = {0};
         struct dc_err err = {0};
@@ -140,11 +133,10 @@ static void invalid_kubeconfigs_are_rejected_with_their_reason(void **state)
     }
 }
 
-static void a_pod_uses_its_service_account(void **state)
+TEST(a_pod_uses_its_service_account)
 {
     struct dc_err err = {0};
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, six = {0};
-    (void)state;
 
     assert_int_equal(dc_kube_config_in_cluster(NULL, "443", dir, &c, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
@@ -164,11 +156,10 @@ static void a_pod_uses_its_service_account(void **state)
     assert_string_equal(six.server, "https://[fd00::1]:443");
 }
 
-static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
+TEST(an_explicit_file_precedes_the_environment_and_the_pod)
 {
     struct dc_err err = {0};
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, d = {0}, e = {0}, named = {0};
-    (void)state;
 
     unsetenv("KUBERNETES_SERVICE_HOST");
     unsetenv("KUBECONFIG");
@@ -206,11 +197,10 @@ static void an_explicit_file_precedes_the_environment_and_the_pod(void **state)
 }
 
 /* Paths are relative to their own file, and the first current-context counts. */
-static void the_first_definition_wins_when_kubeconfigs_are_merged(void **state)
+TEST(the_first_definition_wins_when_kubeconfigs_are_merged)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, other = {0};
     struct dc_err err = {0};
-    (void)state;
 
     (void)mkdir("more", 0700);
     put("first", "kind: Config\nclusters:\n- {name: one, cluster: {server: 'https://one'}}\n"
@@ -234,12 +224,30 @@ static void the_first_definition_wins_when_kubeconfigs_are_merged(void **state)
     (void)rmdir("more");
 }
 
+/* A user's kubeconfig takes precedence over the pod's account. */
+TEST(a_pod_also_considers_the_kubeconfig_in_its_home)
+{
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err err = {0};
+
+    (void)mkdir(".kube", 0700);
+    put(".kube/config", CONTEXTS);
+    unsetenv("KUBECONFIG");
+    setenv("HOME", dir, 1);
+    setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
+    int rc = dc_kube_config_load(NULL, NULL, &c, &err);
+    unsetenv("KUBERNETES_SERVICE_HOST");
+    (void)unlink(".kube/config");
+    (void)rmdir(".kube");
+    assert_int_equal(rc, 0);
+    assert_string_equal(c.server, "https://b");
+}
+
 /* It gets the data even if the kubeconfig references a file. */
-static void an_exec_plugin_gets_the_ca_data(void **state)
+TEST(an_exec_plugin_gets_the_ca_data)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0}, none = {0};
     struct dc_err err = {0};
-    (void)state;
 
 #define PLUGIN                                                                                \
     "exec: {apiVersion: client.authentication.k8s.io/v1, command: sh, provideClusterInfo: "   \
@@ -257,36 +265,7 @@ static void an_exec_plugin_gets_the_ca_data(void **state)
     assert_non_null(strstr(err.msg, "none.crt"));
 }
 
-/* A user's kubeconfig takes precedence over the pod's account. */
-static void a_pod_also_considers_the_kubeconfig_in_its_home(void **state)
-{
-    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
-    struct dc_err err = {0};
-    (void)state;
-
-    (void)mkdir(".kube", 0700);
-    put(".kube/config", CONTEXTS);
-    unsetenv("KUBECONFIG");
-    setenv("HOME", dir, 1);
-    setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
-    int rc = dc_kube_config_load(NULL, NULL, &c, &err);
-    unsetenv("KUBERNETES_SERVICE_HOST");
-    (void)unlink(".kube/config");
-    (void)rmdir(".kube");
-    assert_int_equal(rc, 0);
-    assert_string_equal(c.server, "https://b");
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_context_selects_its_cluster_and_user),
-        cmocka_unit_test(invalid_kubeconfigs_are_rejected_with_their_reason),
-        cmocka_unit_test(a_pod_uses_its_service_account),
-        cmocka_unit_test(an_explicit_file_precedes_the_environment_and_the_pod),
-        cmocka_unit_test(the_first_definition_wins_when_kubeconfigs_are_merged),
-        cmocka_unit_test(a_pod_also_considers_the_kubeconfig_in_its_home),
-        cmocka_unit_test(an_exec_plugin_gets_the_ca_data),
-    };
-    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+    return t_run_tests(make_dir, remove_dir);
 }

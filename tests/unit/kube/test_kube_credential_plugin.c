@@ -3,21 +3,16 @@
  * kube/credential_plugin.c: credentials from an exec plugin, and each way in which that can
  * fail.
  */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "kube/credential_plugin.h"
+#include "lib/test.h"
 
 #define V1     "client.authentication.k8s.io/v1"
 #define ANSWER "{\"apiVersion\":\"" V1 "\",\"kind\":\"ExecCredential\",\"status\":{"
@@ -40,23 +35,21 @@ static int get(json_t *exec, const char *dir, struct dc_kube_config *ret, struct
     return rc;
 }
 
-static void a_plugin_can_return_a_token(void **state)
+TEST(a_plugin_can_return_a_token)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(get(shell("echo '" ANSWER "\"token\":\"abc\"}}'"), ".", &c, &err), 0);
     assert_string_equal(c.token, "abc");
     assert_null(c.cert_pem);
 }
 
-static void a_plugin_can_return_a_client_certificate(void **state)
+TEST(a_plugin_can_return_a_client_certificate)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(get(shell("echo '" ANSWER "\"clientCertificateData\":\"C\","
                                "\"clientKeyData\":\"K\"}}'"),
                          ".", &c, &err),
@@ -66,7 +59,7 @@ static void a_plugin_can_return_a_client_certificate(void **state)
 }
 
 /* The plugin also inherits this process's environment. */
-static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **state)
+TEST(a_plugin_gets_its_environment_and_no_secrets_of_the_cluster)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
@@ -74,7 +67,6 @@ static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **s
         shell("printf '" ANSWER "\"token\":\"%s|%s|%s\"}}' "
               "\"$(echo \"$KUBERNETES_EXEC_INFO\" | tr -d '\"')\" \"$OURS\" \"$THEIRS\"");
 
-    (void)state;
     (void)setenv("OURS", "ours", 1);
     (void)setenv("THEIRS", "overridden", 1);
     (void)json_object_set_new(exec, "provideClusterInfo", json_true());
@@ -90,14 +82,13 @@ static void a_plugin_gets_its_environment_and_no_secrets_of_the_cluster(void **s
 }
 
 /* The plugin's signal dispositions are those of a shell. */
-static void a_relative_command_is_found_beside_the_kubeconfig(void **state)
+TEST(a_relative_command_is_found_beside_the_kubeconfig)
 {
     char dir[] = "/tmp/dc-exec-XXXXXX", path[64];
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err err = {0};
     sigset_t set, old;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     (void)snprintf(path, sizeof path, "%s/login", dir);
     FILE *f = fopen(path, "w");
@@ -116,7 +107,7 @@ static void a_relative_command_is_found_beside_the_kubeconfig(void **state)
     (void)rmdir(dir);
 }
 
-static void plugin_failures_and_invalid_output_are_reported(void **state)
+TEST(plugin_failures_and_invalid_output_are_reported)
 {
     static const struct {
         const char *script;
@@ -140,7 +131,6 @@ static void plugin_failures_and_invalid_output_are_reported(void **state)
         {"head -c 2000000 /dev/zero", DC_CORRUPT, "larger than 1 MiB"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
         struct dc_err err = {0};
@@ -152,12 +142,11 @@ static void plugin_failures_and_invalid_output_are_reported(void **state)
     }
 }
 
-static void an_invalid_exec_section_is_rejected(void **state)
+TEST(an_invalid_exec_section_is_rejected)
 {
     DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
     struct dc_err none = {0}, old = {0}, args = {0}, command = {0};
 
-    (void)state;
     assert_int_equal(get(json_pack("{ss ss ss}", "apiVersion", V1, "command",
                                    "no-such-program-x", "installHint", "get it at example.org"),
                          ".", &c, &none),
@@ -176,18 +165,4 @@ static void an_invalid_exec_section_is_rejected(void **state)
     assert_non_null(strstr(args.msg, "args must be strings"));
     assert_int_equal(get(json_pack("{ss}", "apiVersion", V1), ".", &c, &command), -1);
     assert_non_null(strstr(command.msg, "a command"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_plugin_can_return_a_token),
-        cmocka_unit_test(a_plugin_can_return_a_client_certificate),
-        cmocka_unit_test(a_plugin_gets_its_environment_and_no_secrets_of_the_cluster),
-        cmocka_unit_test(a_relative_command_is_found_beside_the_kubeconfig),
-        cmocka_unit_test(plugin_failures_and_invalid_output_are_reported),
-        cmocka_unit_test(an_invalid_exec_section_is_rejected),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

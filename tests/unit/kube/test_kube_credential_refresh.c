@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/kube/test_kube_credential_refresh.c - expired or rejected credentials are refreshed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "kube/credential_refresh.h"
+#include "lib/test.h"
 #include "unit/kube/kube_fixture.h"
 
 #define V1 "client.authentication.k8s.io/v1"
@@ -68,33 +63,30 @@ static void ask_twice(const char *until, const struct t_reply *script, size_t n,
 static const struct t_reply fine = {.headers = "Content-Type: application/json\r\n",
                                     BODY("{}")};
 
-static void expired_credentials_run_the_plugin_again(void **state)
+TEST(expired_credentials_run_the_plugin_again)
 {
     static const char *const tokens[] = {"Bearer run-2\r", "Bearer run-3\r"};
 
-    (void)state;
     ask_twice("2020-01-01T00:00:00Z", &fine, 1, tokens, DC_LEN(tokens));
 }
 
-static void valid_credentials_are_reused(void **state)
+TEST(valid_credentials_are_reused)
 {
     static const char *const tokens[] = {"Bearer run-1\r", "Bearer run-1\r"};
 
-    (void)state;
     ask_twice("2999-01-01T00:00:00Z", &fine, 1, tokens, DC_LEN(tokens));
 }
 
-static void rejected_credentials_run_the_plugin_again(void **state)
+TEST(rejected_credentials_run_the_plugin_again)
 {
     static const char *const tokens[] = {"Bearer run-1\r", "Bearer run-2\r", "Bearer run-2\r"};
     const struct t_reply script[] = {{.status = 401, BODY("{}")}, fine};
 
-    (void)state;
     ask_twice("2999-01-01T00:00:00Z", script, DC_LEN(script), tokens, DC_LEN(tokens));
 }
 
 /* There is no terminal in this test. */
-static void a_plugin_gets_standard_input_only_if_it_is_interactive(void **state)
+TEST(a_plugin_gets_standard_input_only_if_it_is_interactive)
 {
     static const struct {
         const char *mode;
@@ -106,7 +98,6 @@ static void a_plugin_gets_standard_input_only_if_it_is_interactive(void **state)
                  {"Sometimes", DC_BAD_INPUT, "expected Never, IfAvailable or Always"}};
     int fds[2], old = dup(STDIN_FILENO);
 
-    (void)state;
     assert_int_equal(pipe(fds), 0);
     assert_int_equal(write(fds[1], "ours", 4), 4);
     assert_int_equal(dup2(fds[0], STDIN_FILENO), STDIN_FILENO);
@@ -146,12 +137,5 @@ static int remove_dir(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(expired_credentials_run_the_plugin_again),
-        cmocka_unit_test(valid_credentials_are_reused),
-        cmocka_unit_test(rejected_credentials_run_the_plugin_again),
-        cmocka_unit_test(a_plugin_gets_standard_input_only_if_it_is_interactive),
-    };
-
-    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+    return t_run_tests(make_dir, remove_dir);
 }

@@ -3,21 +3,16 @@
  * Events are created once, then counted, and their number is bounded. The scripted server
  * records each request's body in front of the next request's headers.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "kube/event.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "unit/kube/kube_fixture.h"
 
 static struct kube_fixture fx;
@@ -86,10 +81,9 @@ static bool asked(size_t i, const char *what)
     return head && strstr(head, what);
 }
 
-static void a_repeated_event_increases_the_count(void **state)
+TEST(a_repeated_event_increases_the_count)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}, {BODY("{}")}};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     struct dc_kube_events *events = recorder(0);
@@ -116,10 +110,9 @@ static void a_repeated_event_increases_the_count(void **state)
 }
 
 /* For example, an error about a server that is down includes the time waited. */
-static void messages_that_differ_only_in_numbers_share_an_event(void **state)
+TEST(messages_that_differ_only_in_numbers_share_an_event)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}, {BODY("{}")}};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     struct dc_kube_events *events = recorder(0);
@@ -135,11 +128,10 @@ static void messages_that_differ_only_in_numbers_share_an_event(void **state)
     kube_end(&fx);
 }
 
-static void an_expired_event_is_created_again(void **state)
+TEST(an_expired_event_is_created_again)
 {
     static const struct t_reply script[] = {
         {.status = 201, BODY("{}")}, {.status = 404, BODY("{}")}, {.status = 201, BODY("{}")}};
-    (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));
     struct dc_kube_events *events = recorder(0);
@@ -156,10 +148,9 @@ static void an_expired_event_is_created_again(void **state)
     kube_end(&fx);
 }
 
-static void a_failed_event_is_reported_and_forgotten(void **state)
+TEST(a_failed_event_is_reported_and_forgotten)
 {
     static const struct t_reply script[] = {{.status = 403, BODY("{}")}};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(0);
@@ -172,11 +163,10 @@ static void a_failed_event_is_reported_and_forgotten(void **state)
     kube_end(&fx);
 }
 
-static void the_number_of_remembered_events_is_limited(void **state)
+TEST(the_number_of_remembered_events_is_limited)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     static const char *const messages[] = {"a", "b", "c", "a", "c"};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(2);
@@ -192,12 +182,11 @@ static void the_number_of_remembered_events_is_limited(void **state)
     kube_end(&fx);
 }
 
-static void the_number_of_events_in_flight_is_limited(void **state)
+TEST(the_number_of_events_in_flight_is_limited)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
     char message[16];
     int refused = 0;
-    (void)state;
 
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(0);
@@ -211,12 +200,11 @@ static void the_number_of_events_in_flight_is_limited(void **state)
     kube_end(&fx);
 }
 
-static void long_names_and_messages_are_truncated_and_sanitised(void **state)
+TEST(long_names_and_messages_are_truncated_and_sanitised)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     char message[3000], name[254];
     struct dc_err err = {0};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(0);
@@ -246,7 +234,7 @@ static void long_names_and_messages_are_truncated_and_sanitised(void **state)
     kube_end(&fx);
 }
 
-static void an_event_without_a_valid_object_or_reason_is_rejected(void **state)
+TEST(an_event_without_a_valid_object_or_reason_is_rejected)
 {
     static const struct t_reply script[] = {{.status = 201, BODY("{}")}};
     dc_autojson json_t *no_kind =
@@ -254,7 +242,6 @@ static void an_event_without_a_valid_object_or_reason_is_rejected(void **state)
     dc_autojson json_t *about = object("n", "c");
     char reason[DC_KUBE_EVENT_REASON + 1] = {0};
     struct dc_err err = {0};
-    (void)state;
 
     memset(reason, 'R', DC_KUBE_EVENT_REASON);
     kube_begin(&fx, script, 1);
@@ -268,19 +255,4 @@ static void an_event_without_a_valid_object_or_reason_is_rejected(void **state)
                      -1);
     dc_kube_events_free(events);
     kube_end(&fx);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_repeated_event_increases_the_count),
-        cmocka_unit_test(messages_that_differ_only_in_numbers_share_an_event),
-        cmocka_unit_test(an_expired_event_is_created_again),
-        cmocka_unit_test(a_failed_event_is_reported_and_forgotten),
-        cmocka_unit_test(the_number_of_remembered_events_is_limited),
-        cmocka_unit_test(the_number_of_events_in_flight_is_limited),
-        cmocka_unit_test(long_names_and_messages_are_truncated_and_sanitised),
-        cmocka_unit_test(an_event_without_a_valid_object_or_reason_is_rejected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

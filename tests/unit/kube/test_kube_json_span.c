@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Finding values in JSON text, whatever its strings contain. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "kube/json_span.h"
+#include "lib/test.h"
 
 static const char text[] = " {\"a\":\"\\\"b\\\":1 }\\\\\", \"in\" : "
                            "{\"b\":[\"]\"]},\n\"x\":\"b\",\"b\":[true,{},-1.5]}";
@@ -20,13 +15,12 @@ static void assert_span(struct dc_json_span span, const char *want)
     assert_memory_equal(span.at, want, span.len);
 }
 
-static void object_members_and_array_items_are_found(void **state)
+TEST(object_members_and_array_items_are_found)
 {
     const struct dc_json_span all = dc_span_first(text, strlen(text)),
                               b = dc_span_member(all, "b");
     struct dc_json_span item = {0};
 
-    (void)state;
     assert_span(b, "[true,{},-1.5]");
     assert_true(dc_span_next(b, &item) && dc_span_is_true(item));
     assert_true(dc_span_next(b, &item) && !dc_span_is_true(item));
@@ -40,11 +34,10 @@ static void object_members_and_array_items_are_found(void **state)
     assert_string_equal(json_string_value(a), "\"b\":1 }\\");
 }
 
-static void missing_or_malformed_values_give_an_empty_span(void **state)
+TEST(missing_or_malformed_values_give_an_empty_span)
 {
     const struct dc_json_span all = dc_span_first(text, strlen(text));
 
-    (void)state;
     assert_null(dc_span_member(all, "c").at);
     assert_null(dc_span_member(dc_span_member(all, "c"), "b").at);
     assert_null(dc_span_member(dc_span_member(all, "x"), "b").at);
@@ -52,13 +45,4 @@ static void missing_or_malformed_values_give_an_empty_span(void **state)
     assert_null(dc_span_parse((struct dc_json_span){0}));
     for (size_t len = 0; len < strlen(text); len++)
         assert_null(dc_span_first(text, len).at);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(object_members_and_array_items_are_found),
-        cmocka_unit_test(missing_or_malformed_values_give_an_empty_span),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Leader election: acquiring, renewing, awaiting, losing and releasing the Lease. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "kube/lease.h"
+#include "lib/test.h"
 #include "unit/kube/kube_fixture.h"
 
 #define LEASE(version, holder, seconds, transitions)                                          \
@@ -126,14 +121,13 @@ static void run_for(uint64_t ms)
     (void)kube_reaches(&fx, &never, 1, ms);
 }
 
-static void a_missing_lease_is_created_and_renewed(void **state)
+TEST(a_missing_lease_is_created_and_renewed)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
                                             {LEASE("2", "me", "1", "0")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     assert_true(dc_kube_lease_held(lease));
     assert_int_equal(transitions, 0);
@@ -150,27 +144,25 @@ static void a_missing_lease_is_created_and_renewed(void **state)
     end(lease);
 }
 
-static void our_own_lease_is_reclaimed_after_a_restart(void **state)
+TEST(our_own_lease_is_reclaimed_after_a_restart)
 {
     static const struct t_reply script[] = {{LEASE("7", "me", "100", "3")},
                                             {LEASE("8", "me", "1", "3")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     assert_int_equal(transitions, 3);
     end(lease);
 }
 
 /* The Lease's duration is measured on the local clock. */
-static void an_abandoned_lease_is_taken_after_it_expires(void **state)
+TEST(an_abandoned_lease_is_taken_after_it_expires)
 {
     static const struct t_reply other = {LEASE("7", "other", "1", "3")};
     struct t_reply script[256];
     struct dc_kube_lease *lease;
     uint64_t began = dc_clock_ns();
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(script); i++)
         script[i] = other;
     lease = begin(script, DC_LEN(script));
@@ -188,14 +180,13 @@ static void an_abandoned_lease_is_taken_after_it_expires(void **state)
     end(lease);
 }
 
-static void a_lease_that_is_being_renewed_is_not_taken(void **state)
+TEST(a_lease_that_is_being_renewed_is_not_taken)
 {
     static const struct t_reply two[] = {{LEASE("1", "other", "1", "0")},
                                          {LEASE("2", "other", "1", "0")}};
     struct t_reply script[256];
     struct dc_kube_lease *lease;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(script); i++)
         script[i] = two[i % 2];
     lease = begin(script, DC_LEN(script));
@@ -207,13 +198,12 @@ static void a_lease_that_is_being_renewed_is_not_taken(void **state)
 }
 
 /* The Lease itself is taken at once. */
-static void a_forced_takeover_waits_until_the_holder_must_have_stopped(void **state)
+TEST(a_forced_takeover_waits_until_the_holder_must_have_stopped)
 {
     static const struct t_reply script[] = {{LEASE("1", "other", "1", "0")},
                                             {LEASE("2", "me", "1", "1")}};
     struct dc_kube_lease *lease = begin_as(script, DC_LEN(script), true);
 
-    (void)state;
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     assert_true(asked(1, "PUT "));
     assert_false(dc_kube_lease_held(lease));
@@ -223,21 +213,20 @@ static void a_forced_takeover_waits_until_the_holder_must_have_stopped(void **st
     end(lease);
 }
 
-static void a_released_lease_is_acquired_without_waiting(void **state)
+TEST(a_released_lease_is_acquired_without_waiting)
 {
     static const struct t_reply script[] = {{LEASE("7", "", "1", "3")},
                                             {.status = 409, BODY("{\"reason\":\"Conflict\"}")},
                                             {LEASE("8", "other", "100", "4")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &follows, 1, 60000)); /* Another controller was faster. */
     assert_int_equal(acquired, 0);
     end(lease);
 }
 
 /* First reading is denied and then writing, with successful requests in between. */
-static void missing_permissions_are_reported_once_each(void **state)
+TEST(missing_permissions_are_reported_once_each)
 {
     static const struct t_reply denied = {.status = 403, BODY("{}")};
     const struct t_reply reads[] = {denied, denied, {LEASE("1", "other", "100", "0")},
@@ -248,7 +237,6 @@ static void missing_permissions_are_reported_once_each(void **state)
         {.status = 404, BODY("{}")}, {.status = 201, LEASE("1", "me", "1", "0")}};
     struct dc_kube_lease *lease = begin(reads, DC_LEN(reads));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &troubles, 2, 60000));
     run_for(60);
     assert_int_equal(troubles, 2);
@@ -260,13 +248,12 @@ static void missing_permissions_are_reported_once_each(void **state)
 }
 
 /* It is reported once. */
-static void only_a_long_outage_is_reported(void **state)
+TEST(only_a_long_outage_is_reported)
 {
     static const struct t_reply script[] = {{.status = 500, BODY("{}")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
     uint64_t begun = dc_clock_ns();
 
-    (void)state;
     assert_true(kube_reaches(&fx, &troubles, 1, 60000));
     assert_true(dc_clock_ns() - begun >= DURATION_MS * DC_NS_PER_MS);
     run_for(60);
@@ -274,14 +261,13 @@ static void only_a_long_outage_is_reported(void **state)
     end(lease);
 }
 
-static void an_unrenewed_lease_is_given_up_before_others_can_take_it(void **state)
+TEST(an_unrenewed_lease_is_given_up_before_others_can_take_it)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
                                             {.status = 500, BODY("{}")}};
     uint64_t took = UINT64_MAX;
 
-    (void)state;
     /*
      * The loss must be noticed before another controller may take the Lease. A busy machine may
      * delay one attempt, but not all.
@@ -300,7 +286,7 @@ static void an_unrenewed_lease_is_given_up_before_others_can_take_it(void **stat
     assert_true(took < DURATION_MS * DC_NS_PER_MS);
 }
 
-static void a_lease_taken_by_another_holder_is_reported_as_lost(void **state)
+TEST(a_lease_taken_by_another_holder_is_reported_as_lost)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -308,14 +294,13 @@ static void a_lease_taken_by_another_holder_is_reported_as_lost(void **state)
                                             {LEASE("2", "other", "1", "1")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &lost, 1, 60000));
     assert_false(dc_kube_lease_held(lease));
     end(lease);
 }
 
 /* A renewal's response was lost, so the Lease has changed but is still ours. */
-static void a_conflict_with_our_own_renewal_keeps_the_lease(void **state)
+TEST(a_conflict_with_our_own_renewal_keeps_the_lease)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")},
@@ -324,7 +309,6 @@ static void a_conflict_with_our_own_renewal_keeps_the_lease(void **state)
                                             {LEASE("3", "me", "1", "0")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     run_for(DURATION_MS + 500);
     assert_true(dc_kube_lease_held(lease));
     assert_true(sent(4, "\"resourceVersion\":\"2\""));
@@ -332,13 +316,12 @@ static void a_conflict_with_our_own_renewal_keeps_the_lease(void **state)
     end(lease);
 }
 
-static void releasing_the_lease_clears_its_holder(void **state)
+TEST(releasing_the_lease_clears_its_holder)
 {
     static const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                             {.status = 201, LEASE("1", "me", "1", "0")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     assert_true(kube_reaches(&fx, &acquired, 1, 60000));
     dc_kube_lease_release(lease, 60000, on_released, NULL);
     assert_false(dc_kube_lease_held(lease));
@@ -359,12 +342,11 @@ static void releasing_the_lease_clears_its_holder(void **state)
  * The server has stored a renewal that was in flight. If another controller holds the Lease by
  * then, it keeps it.
  */
-static void a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours(void **state)
+TEST(a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours)
 {
     const struct t_reply found[] = {{LEASE("2", "me", "1", "0")},
                                     {LEASE("2", "other", "1", "1")}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(found); i++) {
         const struct t_reply script[] = {{.status = 404, BODY("{}")},
                                          {.status = 201, LEASE("1", "me", "1", "0")},
@@ -380,35 +362,12 @@ static void a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours(voi
     }
 }
 
-static void releasing_a_lease_that_we_do_not_hold_succeeds(void **state)
+TEST(releasing_a_lease_that_we_do_not_hold_succeeds)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
     struct dc_kube_lease *lease = begin(script, DC_LEN(script));
 
-    (void)state;
     dc_kube_lease_release(lease, 5000, on_released, NULL);
     assert_true(kube_reaches(&fx, &released, 1, 60000));
     end(lease);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_missing_lease_is_created_and_renewed),
-        cmocka_unit_test(our_own_lease_is_reclaimed_after_a_restart),
-        cmocka_unit_test(an_abandoned_lease_is_taken_after_it_expires),
-        cmocka_unit_test(a_lease_that_is_being_renewed_is_not_taken),
-        cmocka_unit_test(a_forced_takeover_waits_until_the_holder_must_have_stopped),
-        cmocka_unit_test(a_released_lease_is_acquired_without_waiting),
-        cmocka_unit_test(missing_permissions_are_reported_once_each),
-        cmocka_unit_test(only_a_long_outage_is_reported),
-        cmocka_unit_test(an_unrenewed_lease_is_given_up_before_others_can_take_it),
-        cmocka_unit_test(a_lease_taken_by_another_holder_is_reported_as_lost),
-        cmocka_unit_test(a_conflict_with_our_own_renewal_keeps_the_lease),
-        cmocka_unit_test(releasing_the_lease_clears_its_holder),
-        cmocka_unit_test(a_release_is_retried_after_a_conflict_if_the_lease_is_still_ours),
-        cmocka_unit_test(releasing_a_lease_that_we_do_not_hold_succeeds),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Splitting lines, however the input is fragmented. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "kube/line_splitter.h"
+#include "lib/test.h"
 
 static const char text[] = "one\n\nthree and more\nfour\nrest";
 static const char *const lines[] = {"one", "", "three and more", "four"};
@@ -35,18 +30,16 @@ static void in_pieces_of(size_t piece)
     dc_kube_lines_done(&l);
 }
 
-static void lines_are_reassembled_from_chunks(void **state)
+TEST(lines_are_reassembled_from_chunks)
 {
-    (void)state;
     for (size_t piece = 1; piece < sizeof text; piece++)
         in_pieces_of(piece);
 }
 
-static void a_line_beyond_the_limit_is_rejected(void **state)
+TEST(a_line_beyond_the_limit_is_rejected)
 {
     struct dc_kube_lines l = DC_KUBE_LINES(8);
     size_t len;
-    (void)state;
 
     assert_int_equal(dc_kube_lines_add(&l, "ab\ncd", 5), DC_KUBE_LINES_TAKEN);
     assert_int_equal(dc_kube_lines_add(&l, "efgh", 4), DC_KUBE_LINES_FULL);
@@ -61,11 +54,10 @@ static void a_line_beyond_the_limit_is_rejected(void **state)
     dc_kube_lines_done(&l);
 }
 
-static void memory_is_released_after_a_burst(void **state)
+TEST(memory_is_released_after_a_burst)
 {
     struct dc_kube_lines l = DC_KUBE_LINES(8 << 20);
     size_t len;
-    (void)state;
 
     for (int i = 0; i < 300000; i++)
         assert_int_equal(dc_kube_lines_add(&l, "ab\n", 3), DC_KUBE_LINES_TAKEN);
@@ -74,14 +66,4 @@ static void memory_is_released_after_a_burst(void **state)
     assert_true(l.buf.cap < 4096);
     assert_memory_equal(dc_kube_lines_next(&l, &len), "cd", 2);
     dc_kube_lines_done(&l);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_are_reassembled_from_chunks),
-        cmocka_unit_test(a_line_beyond_the_limit_is_rejected),
-        cmocka_unit_test(memory_is_released_after_a_burst),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The objects of a list are parsed one by one, however the input is fragmented. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "kube/list_item_reader.h"
+#include "lib/test.h"
 
 #define ITEMS    "\"items\":[{\"n\":\"],\\\"{\\\\\"},{\"skip\":[{}]},{\"n\":[2,[3]]}]"
 #define METADATA "\"metadata\":{\"continue\":\"[{,\",\"list\":[{},{}]}"
@@ -45,13 +40,12 @@ static json_t *read_list(const char *text, size_t fragment)
     return list;
 }
 
-static void each_item_of_a_list_is_passed_to_the_reader(void **state)
+TEST(each_item_of_a_list_is_passed_to_the_reader)
 {
     static const size_t fragments[] = {1, 7, 4096};
     dc_autojson json_t *want =
         json_loads("{" METADATA ",\"items\":[\"],\\\"{\\\\\",[2,[3]]]}", 0, NULL);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(fragments); i++) {
         dc_autojson json_t *last = read_list("{" METADATA "," ITEMS "}", fragments[i]);
         dc_autojson json_t *first = read_list("{" ITEMS "," METADATA "}\n", fragments[i]);
@@ -61,18 +55,8 @@ static void each_item_of_a_list_is_passed_to_the_reader(void **state)
     }
 }
 
-static void an_invalid_or_oversized_item_fails_the_list(void **state)
+TEST(an_invalid_or_oversized_item_fails_the_list)
 {
-    (void)state;
     assert_null(read_list("{\"items\":[{\"n\":1},{\"bad\":1},{\"n\":2}]}", 7));
     assert_null(read_list("{\"items\":[{\"n\":\"more than an object may have\"}]}", 7));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_item_of_a_list_is_passed_to_the_reader),
-        cmocka_unit_test(an_invalid_or_oversized_item_fails_the_list),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Parsing removes managedFields from an object, and nothing else. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "kube/parse_object.h"
+#include "lib/test.h"
 
-static void managed_fields_are_stripped_while_parsing(void **state)
+TEST(managed_fields_are_stripped_while_parsing)
 {
     static const struct {
         const char *text, *expected; /* NULL if the text is not JSON. */
@@ -39,7 +34,6 @@ static void managed_fields_are_stripped_while_parsing(void **state)
         {"{\"managedFields\":[1]", NULL},
         {"", NULL},
     };
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *j = NULL;
@@ -52,12 +46,4 @@ static void managed_fields_are_stripped_while_parsing(void **state)
         dc_autofree char *got = dc_json_text(j);
         assert_string_equal(got, rows[i].expected);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(managed_fields_are_stripped_while_parsing)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The JSON Patches that are sent to the API server. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/text/json.h"
 #include "kube/patch.h"
+#include "lib/test.h"
 
 static void is_patch(const struct dc_kube_patch *p, const char *want)
 {
@@ -27,10 +22,9 @@ static json_t *object_of(const char *metadata)
     return j;
 }
 
-static void operations_are_serialised_as_a_json_patch(void **state)
+TEST(operations_are_serialised_as_a_json_patch)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-    (void)state;
 
     dc_kube_patch_test(&p, json_string("u"), "spec", "claimRef", "uid");
     dc_kube_patch_replace(&p, json_pack("{s:i}", "x", 1), "spec", "claimRef");
@@ -45,11 +39,10 @@ static void operations_are_serialised_as_a_json_patch(void **state)
              "{\"op\":\"test\",\"path\":\"/spec\",\"value\":null}]");
 }
 
-static void a_missing_value_invalidates_the_whole_patch(void **state)
+TEST(a_missing_value_invalidates_the_whole_patch)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     struct dc_err err = {0};
-    (void)state;
 
     dc_kube_patch_test(&p, json_string("\xff"), "spec"); /* Invalid UTF-8 gives NULL. */
     dc_kube_patch_add(&p, json_string("x"), "spec");
@@ -58,27 +51,25 @@ static void a_missing_value_invalidates_the_whole_patch(void **state)
     assert_int_equal(json_array_size(p.ops), 0);
 }
 
-static void a_status_patch_replaces_the_whole_status(void **state)
+TEST(a_status_patch_replaces_the_whole_status)
 {
     dc_autojson json_t *object = object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\"}");
     dc_autojson json_t *status = json_object();
     DC_AUTO(dc_kube_patch_done)
     struct dc_kube_patch p = {.ops = dc_kube_patch_whole_status(object, status)};
-    (void)state;
 
     is_patch(&p, "[{\"op\":\"test\",\"path\":\"/metadata/uid\",\"value\":\"u\"},"
                  "{\"op\":\"add\",\"path\":\"/status\",\"value\":{}}]");
     assert_null(dc_kube_patch_whole_status(object, NULL));
 }
 
-static void a_finalizer_is_added_with_or_without_an_existing_list(void **state)
+TEST(a_finalizer_is_added_with_or_without_an_existing_list)
 {
     dc_autojson json_t *some =
         object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\",\"finalizers\":[\"a\"]}");
     dc_autojson json_t *none = object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\"}");
     DC_AUTO(dc_kube_patch_done)
     struct dc_kube_patch p = dc_kube_patch(), q = dc_kube_patch(), r = dc_kube_patch();
-    (void)state;
 
     assert_true(dc_kube_patch_finalizer_add(&p, some, "f/g"));
     is_patch(&p, "[{\"op\":\"test\",\"path\":\"/metadata/uid\",\"value\":\"u\"},"
@@ -94,14 +85,13 @@ static void a_finalizer_is_added_with_or_without_an_existing_list(void **state)
     assert_false(dc_kube_has_finalizer(none, "a"));
 }
 
-static void removing_several_finalizers_adjusts_their_indexes(void **state)
+TEST(removing_several_finalizers_adjusts_their_indexes)
 {
     dc_autojson json_t *object =
         object_of("{\"uid\":\"u\",\"finalizers\":[\"a\",\"b\",\"c\"]}");
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch(), q = dc_kube_patch();
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch both = dc_kube_patch();
 
-    (void)state;
     assert_true(dc_kube_patch_finalizer_remove(&p, object, "b"));
     is_patch(
         &p, "[{\"op\":\"test\",\"path\":\"/metadata/uid\",\"value\":\"u\"},"
@@ -117,16 +107,4 @@ static void removing_several_finalizers_adjusts_their_indexes(void **state)
         "{\"op\":\"test\",\"path\":\"/metadata/finalizers\",\"value\":[\"a\",\"b\",\"c\"]},"
         "{\"op\":\"remove\",\"path\":\"/metadata/finalizers/2\"},"
         "{\"op\":\"remove\",\"path\":\"/metadata/finalizers/0\"}]");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(operations_are_serialised_as_a_json_patch),
-        cmocka_unit_test(a_missing_value_invalidates_the_whole_patch),
-        cmocka_unit_test(a_status_patch_replaces_the_whole_status),
-        cmocka_unit_test(a_finalizer_is_added_with_or_without_an_existing_list),
-        cmocka_unit_test(removing_several_finalizers_adjusts_their_indexes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,17 +3,12 @@
  * test_kube_pod_exec.c - running commands in containers: parsing the server's frames, however
  * they are fragmented.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "kube/pod_exec.h"
+#include "lib/test.h"
 #include "unit/kube/kube_fixture.h"
 
 #define UPGRADED                                               \
@@ -59,13 +54,12 @@ static struct got run(const struct t_reply *reply, char request[2048])
     return g;
 }
 
-static void a_successful_command_returns_its_output(void **state)
+TEST(a_successful_command_returns_its_output)
 {
     static const char frames[] = FRAME("\004", "\001", "one") FRAME("\004", "\002", "two")
         FRAME("\025", "\003", "{\"status\":\"Success\"}");
     char request[2048];
 
-    (void)state;
     for (size_t fragment = 0; fragment < 8; fragment += 7) {
         const struct t_reply reply = {UPGRADED, BODY(frames), .fragment = fragment};
         struct got g = run(&reply, request);
@@ -84,7 +78,7 @@ static void a_successful_command_returns_its_output(void **state)
 }
 
 /* This frame has a two-byte length. */
-static void a_failed_command_returns_its_exit_code(void **state)
+TEST(a_failed_command_returns_its_exit_code)
 {
     static const char frames[] =
         "\202\176\000\206\003"
@@ -94,13 +88,12 @@ static void a_failed_command_returns_its_exit_code(void **state)
     const struct t_reply reply = {UPGRADED, BODY(frames)};
     struct got g = run(&reply, NULL);
 
-    (void)state;
     assert_int_equal(sizeof frames - 1, 4 + 0206);
     assert_int_equal(g.err.kind, DC_OK);
     assert_int_equal(g.exit_code, 7);
 }
 
-static void a_connection_or_protocol_error_is_not_an_exit_code(void **state)
+TEST(a_connection_or_protocol_error_is_not_an_exit_code)
 {
     static const struct {
         struct t_reply reply;
@@ -138,7 +131,6 @@ static void a_connection_or_protocol_error_is_not_an_exit_code(void **state)
          0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct got g = run(&rows[i].reply, NULL);
 
@@ -149,12 +141,11 @@ static void a_connection_or_protocol_error_is_not_an_exit_code(void **state)
 }
 
 /* Long output is truncated, and does not delay the result. */
-static void only_the_beginning_of_the_output_is_kept(void **state)
+TEST(only_the_beginning_of_the_output_is_kept)
 {
     static char frames[64 * 120 + 64];
     size_t n = 0;
 
-    (void)state;
     for (int i = 0; i < 60; i++) {
         frames[n++] = '\202';
         frames[n++] = 101;
@@ -171,7 +162,7 @@ static void only_the_beginning_of_the_output_is_kept(void **state)
     assert_in_range(strlen(g.output), 1000, 2048);
 }
 
-static void a_cancelled_command_gets_no_callback(void **state)
+TEST(a_cancelled_command_gets_no_callback)
 {
     static const struct t_reply reply = {UPGRADED, BODY("x"), .stall = true};
     struct dc_kube_exec *x;
@@ -179,24 +170,10 @@ static void a_cancelled_command_gets_no_callback(void **state)
     struct dc_err err = {0};
     struct got g = {0};
 
-    (void)state;
     kube_begin(&fx, &reply, 1);
     assert_int_equal(dc_kube_exec_start(fx.kube, &spec, on_done, &g, &x, &err), 0);
     assert_false(kube_reaches(&fx, &g.n, 1, 20));
     dc_kube_exec_cancel(x);
     assert_int_equal(g.n, 0);
     kube_end(&fx);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_successful_command_returns_its_output),
-        cmocka_unit_test(a_failed_command_returns_its_exit_code),
-        cmocka_unit_test(a_connection_or_protocol_error_is_not_an_exit_code),
-        cmocka_unit_test(only_the_beginning_of_the_output_is_kept),
-        cmocka_unit_test(a_cancelled_command_gets_no_callback),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The HTTP method, path, query and body of each verb. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/request.h"
+#include "lib/test.h"
 
 #define PVCS "/api/v1/namespaces/n/persistentvolumeclaims"
 
@@ -33,7 +28,7 @@ static void becomes(const struct row *r)
     assert_string_equal(w.send.body ? w.send.body : "-", r->body ? r->body : "-");
 }
 
-static void each_verb_becomes_the_expected_http_request(void **state)
+TEST(each_verb_becomes_the_expected_http_request)
 {
     dc_autojson json_t *object = json_object();
     dc_autojson json_t *ops = json_array();
@@ -110,12 +105,11 @@ static void each_verb_becomes_the_expected_http_request(void **state)
          "\"Foreground\","
          "\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"7\"}}"},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         becomes(&rows[i]);
 }
 
-static void inconsistent_requests_are_rejected(void **state)
+TEST(inconsistent_requests_are_rejected)
 {
     dc_autojson json_t *object = json_object();
     dc_autojson json_t *ops = json_array();
@@ -133,7 +127,6 @@ static void inconsistent_requests_are_rejected(void **state)
         {.verb = DC_KUBE_GET, .ref = one, .body = object},
         {.verb = DC_KUBE_GET, .ref = {DC_KUBE_PVC, "n", "../x", NULL}},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(bad); i++) {
         struct dc_kube_wire w = {0};
         struct dc_err err = {0};
@@ -145,25 +138,14 @@ static void inconsistent_requests_are_rejected(void **state)
     }
 }
 
-static void the_watch_path_carries_its_parameters(void **state)
+TEST(the_watch_path_carries_its_parameters)
 {
     const struct dc_kube_request list = {
         .verb = DC_KUBE_LIST, .ref = {.kind = DC_KUBE_PV}, .label_selector = "a=b"};
     dc_autofree char *path = NULL;
     struct dc_err err = {0};
-    (void)state;
 
     assert_int_equal(dc_kube_watch_path(&list, "12", 300, &path, &err), 0);
     assert_string_equal(path, "/api/v1/persistentvolumes?watch=true&allowWatchBookmarks=true"
                               "&timeoutSeconds=300&resourceVersion=12&labelSelector=a%3Db");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_verb_becomes_the_expected_http_request),
-        cmocka_unit_test(inconsistent_requests_are_rejected),
-        cmocka_unit_test(the_watch_path_carries_its_parameters),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

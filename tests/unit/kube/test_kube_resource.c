@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The paths of resources, and names that try to escape from them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "kube/resource.h"
+#include "lib/test.h"
 
-static void references_become_escaped_api_paths(void **state)
+TEST(references_become_escaped_api_paths)
 {
     static const struct {
         struct dc_kube_ref ref;
@@ -30,7 +25,6 @@ static void references_become_escaped_api_paths(void **state)
         {{DC_KUBE_IMPORT, "n", "a b?c#d&e:f", NULL},
          "/apis/populator.cdi.kubevirt.io/v1alpha1/namespaces/n/imports/a%20b%3Fc%23d%26e%3Af"},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         dc_autofree char *path = NULL;
@@ -40,7 +34,7 @@ static void references_become_escaped_api_paths(void **state)
     }
 }
 
-static void invalid_names_give_no_path(void **state)
+TEST(invalid_names_give_no_path)
 {
     static char huge[5000];
     const struct dc_kube_ref cases[] = {
@@ -57,7 +51,6 @@ static void invalid_names_give_no_path(void **state)
         {DC_KUBE_POPULATION, "ns", NULL, "status"},
         {DC_KUBE_PVC, "ns", huge, NULL},
     };
-    (void)state;
     memset(huge, 'a', sizeof huge - 1);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
@@ -70,20 +63,8 @@ static void invalid_names_give_no_path(void **state)
     }
 }
 
-static void each_kind_has_its_api_version(void **state)
+TEST(each_kind_has_its_api_version)
 {
-    (void)state;
-
     assert_string_equal(dc_kube_resource(DC_KUBE_PVC)->api_version, "v1");
     assert_string_equal(dc_kube_resource(DC_KUBE_CSINODE)->api_version, "storage.k8s.io/v1");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(references_become_escaped_api_paths),
-        cmocka_unit_test(invalid_names_give_no_path),
-        cmocka_unit_test(each_kind_has_its_api_version),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Interpreting the API server's responses. The bodies are those of kube-apiserver v1.36. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/response_status.h"
+#include "lib/test.h"
 
 #define STATUS(reason, message, details)                               \
     "{\"kind\":\"Status\",\"status\":\"Failure\",\"reason\":\"" reason \
@@ -84,9 +79,8 @@ static const struct row {
     {302, false, NULL, DC_KUBE_UNKNOWN, DC_UNAVAILABLE, "(302)"},
 };
 
-static void each_status_has_its_error_kind_and_message(void **state)
+TEST(each_status_has_its_error_kind_and_message)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct row *r = &rows[i];
         struct dc_kube_request_summary asked = {
@@ -105,20 +99,18 @@ static void each_status_has_its_error_kind_and_message(void **state)
     }
 }
 
-static void a_missing_kind_suggests_installing_the_crds(void **state)
+TEST(a_missing_kind_suggests_installing_the_crds)
 {
     struct dc_kube_request_summary asked = {.verb = "list", .ref = {.kind = DC_KUBE_IMPORT}};
     struct dc_err err = {0};
-    (void)state;
 
     (void)dc_kube_status_fail(&asked, 404, NULL, &err);
     assert_non_null(strstr(err.msg, "list imports: the API server has no imports in "
                                     "populator.cdi.kubevirt.io/v1alpha1; are Decant's CRDs"));
 }
 
-static void only_throttling_and_temporary_errors_are_retried(void **state)
+TEST(only_throttling_and_temporary_errors_are_retried)
 {
-    (void)state;
     assert_true(dc_kube_status_is_retryable(429, 0));
     assert_true(dc_kube_status_is_retryable(503, 1));
     assert_false(dc_kube_status_is_retryable(503, 0));
@@ -126,7 +118,7 @@ static void only_throttling_and_temporary_errors_are_retried(void **state)
     assert_false(dc_kube_status_is_retryable(200, 1));
 }
 
-static void only_a_404_means_absent_and_only_a_2xx_means_done(void **state)
+TEST(only_a_404_means_absent_and_only_a_2xx_means_done)
 {
     static const struct {
         const char *statuses;
@@ -140,7 +132,6 @@ static void only_a_404_means_absent_and_only_a_2xx_means_done(void **state)
     const struct dc_kube_request_summary eviction = {.ref.subresource = "eviction"};
     const struct dc_kube_request_summary scale = {.ref.subresource = "scale"};
 
-    (void)state;
     assert_int_equal(dc_kube_classify_response(&eviction, 429, NULL), DC_KUBE_CONFLICT);
     assert_int_equal(dc_kube_classify_response(&scale, 429, NULL), DC_KUBE_UNKNOWN);
     for (int status = 100; status < 600; status++) {
@@ -152,15 +143,4 @@ static void only_a_404_means_absent_and_only_a_2xx_means_done(void **state)
         if (dc_kube_classify_response(&asked, status, NULL) != expected)
             fail_msg("%d is not %s", status, dc_kube_answer_name(expected));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_404_means_absent_and_only_a_2xx_means_done),
-        cmocka_unit_test(each_status_has_its_error_kind_and_message),
-        cmocka_unit_test(a_missing_kind_suggests_installing_the_crds),
-        cmocka_unit_test(only_throttling_and_temporary_errors_are_retried),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A token file that is replaced, emptied, removed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <unistd.h>
 
 #include "kube/token.h"
+#include "lib/test.h"
 
 static char dir[] = "/tmp/decant-token.XXXXXX";
 static char path[64], other[64];
@@ -44,11 +39,10 @@ static void put(const char *text)
     assert_int_equal(rename(other, path), 0);
 }
 
-static void a_changed_token_file_is_read_again(void **state)
+TEST(a_changed_token_file_is_read_again)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
-    (void)state;
 
     assert_int_equal(dc_kube_token_init(&t, path, "fixed", &err), 0);
     assert_int_equal(dc_kube_token_refresh(&t, &err), -1); /* The file has never existed. */
@@ -78,12 +72,11 @@ static void a_changed_token_file_is_read_again(void **state)
     dc_kube_token_done(&t);
 }
 
-static void an_unchanged_token_file_is_read_again_only_after_invalidation(void **state)
+TEST(an_unchanged_token_file_is_read_again_only_after_invalidation)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
     const char *before;
-    (void)state;
 
     put("same");
     assert_int_equal(dc_kube_token_init(&t, path, NULL, &err), 0);
@@ -99,11 +92,10 @@ static void an_unchanged_token_file_is_read_again_only_after_invalidation(void *
     dc_kube_token_done(&t);
 }
 
-static void a_literal_token_needs_no_file(void **state)
+TEST(a_literal_token_needs_no_file)
 {
     struct dc_kube_token t;
     struct dc_err err = {0};
-    (void)state;
 
     assert_int_equal(dc_kube_token_init(&t, NULL, "fixed", &err), 0);
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
@@ -117,10 +109,5 @@ static void a_literal_token_needs_no_file(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_changed_token_file_is_read_again),
-        cmocka_unit_test(an_unchanged_token_file_is_read_again_only_after_invalidation),
-        cmocka_unit_test(a_literal_token_needs_no_file),
-    };
-    return cmocka_run_group_tests(tests, make_dir, remove_dir);
+    return t_run_tests(make_dir, remove_dir);
 }

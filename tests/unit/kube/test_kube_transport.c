@@ -5,20 +5,15 @@
  */
 #include <linux/filter.h>
 #include <netinet/in.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/text/buf.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "net/http.h"
 #include "unit/kube/kube_fixture.h"
 
@@ -86,9 +81,8 @@ static void assert_asks(struct dc_kube_config config, const char *first_line)
     dc_kube_config_done(&config);
 }
 
-static void the_tls_server_name_affects_only_tls(void **state)
+TEST_WITH(the_tls_server_name_affects_only_tls, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(setenv("no_proxy", "*", 1), 0);
     assert_asks((struct dc_kube_config){.server = strdup("https://127.0.0.1:1/k8s"),
                                         .server_name = strdup("kube.invalid"),
@@ -98,18 +92,16 @@ static void the_tls_server_name_affects_only_tls(void **state)
     assert_string_equal(host, "Host: 127.0.0.1:1");
 }
 
-static void the_proxy_of_the_environment_is_used(void **state)
+TEST_WITH(the_proxy_of_the_environment_is_used, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(setenv("HTTPS_PROXY", fx.config.server, 1), 0);
     assert_asks((struct dc_kube_config){.server = strdup("https://kube.invalid"),
                                         .use_proxy_env = true},
                 "CONNECT kube.invalid:443 ");
 }
 
-static void loopback_addresses_bypass_the_proxy(void **state)
+TEST_WITH(loopback_addresses_bypass_the_proxy, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(setenv("http_proxy", fx.config.server, 1), 0);
     assert_asks(
         (struct dc_kube_config){.server = strdup(fx.config.server), .use_proxy_env = true},
@@ -117,7 +109,7 @@ static void loopback_addresses_bypass_the_proxy(void **state)
 }
 
 /* The server's end drops all packets, like a machine that has lost power. */
-static void gives_up_a_dead_connection(void **state)
+TEST_WITH(gives_up_a_dead_connection, set_up, tear_down)
 {
     const struct dc_kube_request request = {
         .verb = DC_KUBE_GET, .ref = {DC_KUBE_NODE, NULL, "n", NULL}, .timeout_ms = 600000};
@@ -132,7 +124,6 @@ static void gives_up_a_dead_connection(void **state)
     unsigned answers = 0;
     int connection = -1;
 
-    (void)state;
     /* Recent kernels let only privileged processes filter a TCP socket. */
     if (setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) != 0)
         skip_without("CAP_NET_ADMIN");
@@ -157,17 +148,4 @@ static void gives_up_a_dead_connection(void **state)
     assert_int_equal(close(connection), 0);
     dc_kube_free(kube);
     dc_kube_config_done(&config);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_tls_server_name_affects_only_tls, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(the_proxy_of_the_environment_is_used, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(loopback_addresses_bypass_the_proxy, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(gives_up_a_dead_connection, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Lists and watches over a scripted server that misbehaves. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "kube/watch.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/http.h"
 #include "unit/kube/kube_fixture.h"
 
@@ -205,9 +200,8 @@ static void lists_watches_resumes(size_t fragment, bool chunked)
     stop(&s);
 }
 
-static void a_paged_list_is_followed_by_a_watch(void **state)
+TEST(a_paged_list_is_followed_by_a_watch)
 {
-    (void)state;
     lists_watches_resumes(0, false);
     lists_watches_resumes(0, true);
     lists_watches_resumes(1, true);
@@ -229,13 +223,12 @@ static void lists_again_after(const struct t_reply *bad)
     stop(&s);
 }
 
-static void lists_again_when_events_are_lost(void **state)
+TEST(lists_again_when_events_are_lost)
 {
     static const struct t_reply gone = {BODY(GONE)}, gone_status = {.status = 410, BODY("{}")},
                                 no_json = {BODY("{\"type\":\"ADDED\",\"obj\n" BOOKMARK("20"))};
     size_t len = 9 * DC_MIB;
     char *much = malloc(len);
-    (void)state;
 
     assert_non_null(much);
     memset(much, 'x', len);
@@ -249,13 +242,12 @@ static void lists_again_when_events_are_lost(void **state)
 #define NO_ITEMS(kind) BODY("{\"kind\":\"" kind "\",\"metadata\":{\"resourceVersion\":\"7\"}}")
 
 /* Only its kind distinguishes such a list from another response. */
-static void a_list_without_items_is_accepted(void **state)
+TEST(a_list_without_items_is_accepted)
 {
     static const struct t_reply script[] = {
         {NO_ITEMS("PersistentVolumeClaim")}, {NO_ITEMS("PersistentVolumeClaimList")}, FOR_EVER};
     struct seen s;
 
-    (void)state;
     start(&s, script, DC_LEN(script), 0);
     until_requests(3);
     assert_int_equal(s.troubles, 1);
@@ -264,7 +256,7 @@ static void a_list_without_items_is_accepted(void **state)
     stop(&s);
 }
 
-static void a_failed_list_is_retried(void **state)
+TEST(a_failed_list_is_retried)
 {
     static const struct t_reply script[] = {{.status = 500},
                                             {BODY("[]")},
@@ -273,7 +265,6 @@ static void a_failed_list_is_retried(void **state)
                                             LIST("10", "", ""),
                                             FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(6);
@@ -288,7 +279,7 @@ static void a_failed_list_is_retried(void **state)
     EVENT("MODIFIED", ITEM("b", "ub", "15")) EVENT("MODIFIED", ITEM("a", "ua", "18"))
 
 /* The remaining pages are newer, and the watch delivers the changes in between. */
-static void an_expired_list_continues_with_the_servers_token(void **state)
+TEST(an_expired_list_continues_with_the_servers_token)
 {
     static const struct t_reply script[] = {
         LIST("10", "p2", ITEM("a", "ua", "1")),
@@ -298,7 +289,6 @@ static void an_expired_list_continues_with_the_servers_token(void **state)
         LIST("30", "", ITEM("c", "uc", "3")),
         {BODY(MISSED " "), .stall = true, .stall_after = sizeof(MISSED) - 1}};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(6);
@@ -312,7 +302,7 @@ static void an_expired_list_continues_with_the_servers_token(void **state)
 }
 
 /* The new list is paginated too. */
-static void an_expired_list_without_a_token_starts_over(void **state)
+TEST(an_expired_list_without_a_token_starts_over)
 {
     static const struct t_reply script[] = {
         LIST("10", "p2", ITEM("a", "ua", "1")),
@@ -324,7 +314,6 @@ static void an_expired_list_without_a_token_starts_over(void **state)
         LIST("12", "", ITEM("b", "ub", "2")),
         FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(8);
@@ -355,7 +344,7 @@ static void until_events(const struct seen *s, uint64_t n)
 }
 
 /* The server may have forgotten version 10 when the list ends. */
-static void a_watch_runs_during_a_long_list(void **state)
+TEST(a_watch_runs_during_a_long_list)
 {
     static const struct t_reply events[] = {
         OPEN(EVENT("DELETED", ITEM("a", "ua", "11")) EVENT("MODIFIED", ITEM("b", "ub", "12")))};
@@ -363,7 +352,6 @@ static void a_watch_runs_during_a_long_list(void **state)
                               LIST("10", "", ITEM("b", "ub", "2") "," ITEM("c", "uc", "3"))};
     struct seen s;
 
-    (void)state;
     /* The first response's headers are shorter than a page. */
     pages[0].hold_after = pages[0].len + pages[1].len;
     watch_server = t_server_start(events, DC_LEN(events));
@@ -382,14 +370,13 @@ static void a_watch_runs_during_a_long_list(void **state)
     t_server_stop(dc_steal(watch_server));
 }
 
-static void a_list_starts_over_when_its_parallel_watch_loses_events(void **state)
+TEST(a_list_starts_over_when_its_parallel_watch_loses_events)
 {
     static const struct t_reply events[] = {{BODY(GONE), .hold_after = 1}, FOR_EVER};
     static const struct t_reply pages[] = {LIST("10", "p2", ITEM("a", "ua", "1")), FOR_EVER,
                                            LIST("20", "", ITEM("b", "ub", "2"))};
     struct seen s;
 
-    (void)state;
     watch_server = t_server_start(events, DC_LEN(events));
     start(&s, pages, DC_LEN(pages), 0);
     until_requests(2);
@@ -410,7 +397,7 @@ static int read_all_but_b(const void *arg, struct dc_json_span object, json_t **
     return 0;
 }
 
-static void only_what_the_reader_returns_is_cached(void **state)
+TEST(only_what_the_reader_returns_is_cached)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ITEM("a", "ua", "1") "," ITEM("b", "ub", "2")),
@@ -422,7 +409,6 @@ static void only_what_the_reader_returns_is_cached(void **state)
         FOR_EVER};
     struct seen s;
 
-    (void)state;
     start_with(
         &s, script, DC_LEN(script),
         &(struct dc_kube_watch_spec){.kind = DC_KUBE_POD, .reader.read = read_all_but_b});
@@ -433,7 +419,7 @@ static void only_what_the_reader_returns_is_cached(void **state)
 }
 
 /* After a restore of etcd, a watch from version 10 would be silent until version 11 exists. */
-static void a_restored_etcd_causes_a_new_list(void **state)
+TEST(a_restored_etcd_causes_a_new_list)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ITEM("a", "ua", "1") "," ITEM("b", "ub", "2")),
@@ -444,7 +430,6 @@ static void a_restored_etcd_causes_a_new_list(void **state)
         LIST("19", "", ITEM("a", "ua", "1")),
         FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(7);
@@ -457,7 +442,7 @@ static void a_restored_etcd_causes_a_new_list(void **state)
     stop(&s);
 }
 
-static void a_silent_connection_is_replaced(void **state)
+TEST(a_silent_connection_is_replaced)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""),
@@ -467,7 +452,6 @@ static void a_silent_connection_is_replaced(void **state)
         CHECK("16"),
         FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 1000);
     until_requests(6);
@@ -478,7 +462,7 @@ static void a_silent_connection_is_replaced(void **state)
     stop(&s);
 }
 
-static void repeated_watch_failures_lead_to_a_new_list(void **state)
+TEST(repeated_watch_failures_lead_to_a_new_list)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""),
@@ -490,7 +474,6 @@ static void repeated_watch_failures_lead_to_a_new_list(void **state)
         LIST("15", "", ""),
         FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(8);
@@ -501,13 +484,12 @@ static void repeated_watch_failures_lead_to_a_new_list(void **state)
     stop(&s);
 }
 
-static void the_resource_version_is_kept_while_the_server_is_unreachable(void **state)
+TEST(the_resource_version_is_kept_while_the_server_is_unreachable)
 {
     static const struct t_reply script[] = {
         LIST("10", "", ""), {.silent = true}, {.silent = true}, CHECK("10"), {.status = 429},
         CHECK("11"),        {.status = 503},  CHECK("12"),      FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(9);
@@ -516,7 +498,7 @@ static void the_resource_version_is_kept_while_the_server_is_unreachable(void **
 }
 
 /* A restored etcd may have caught up meanwhile. */
-static void lists_again_after_an_outage(void **state)
+TEST(lists_again_after_an_outage)
 {
     static const struct t_reply script[] = {LIST("10", "", ITEM("a", "ua", "1")),
                                             {BODY("x"), .cut = true},
@@ -525,7 +507,6 @@ static void lists_again_after_an_outage(void **state)
                                             LIST("20", "", ITEM("b", "ub", "2")),
                                             FOR_EVER};
     struct seen s;
-    (void)state;
 
     start(&s, script, DC_LEN(script), 0);
     s.outage_ns = 10 * DC_NS_PER_S;
@@ -537,14 +518,13 @@ static void lists_again_after_an_outage(void **state)
     stop(&s);
 }
 
-static void an_invalid_watch_spec_is_rejected(void **state)
+TEST(an_invalid_watch_spec_is_rejected)
 {
     static const struct t_reply script[] = {FOR_EVER};
     const struct dc_kube_watch_events events = {0};
     const struct dc_kube_watch_spec spec = {.kind = DC_KUBE_PV, .ns = "n"};
     struct dc_kube_watch *watch = NULL;
     struct dc_err err = {0};
-    (void)state;
 
     kube_begin(&fx, script, 1);
     assert_int_equal(dc_kube_watch_start(fx.kube, &spec, &events, &watch, &err), -1);
@@ -554,7 +534,7 @@ static void an_invalid_watch_spec_is_rejected(void **state)
 }
 
 /* The first short watch ends at once, as a proxy might end it, and so shows nothing. */
-static void a_silent_watch_catches_up(void **state)
+TEST(a_silent_watch_catches_up)
 {
     const struct t_reply script[] = {
         LIST("10", "", ITEM("a", "ua", "1")),
@@ -569,7 +549,6 @@ static void a_silent_watch_catches_up(void **state)
     const unsigned never = 0;
     struct seen s;
 
-    (void)state;
     start(&s, script, DC_LEN(script), 0);
     until_requests(2);
     const uint64_t since_ms = dc_clock_ms();
@@ -583,27 +562,4 @@ static void a_silent_watch_catches_up(void **state)
     assert_true(asked(5, "timeoutSeconds=1 ") || asked(5, "timeoutSeconds=1&"));
     assert_false(asked(7, "timeoutSeconds=1"));
     stop(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_paged_list_is_followed_by_a_watch),
-        cmocka_unit_test(lists_again_when_events_are_lost),
-        cmocka_unit_test(a_silent_watch_catches_up),
-        cmocka_unit_test(a_list_without_items_is_accepted),
-        cmocka_unit_test(a_failed_list_is_retried),
-        cmocka_unit_test(an_expired_list_continues_with_the_servers_token),
-        cmocka_unit_test(an_expired_list_without_a_token_starts_over),
-        cmocka_unit_test(a_watch_runs_during_a_long_list),
-        cmocka_unit_test(a_list_starts_over_when_its_parallel_watch_loses_events),
-        cmocka_unit_test(only_what_the_reader_returns_is_cached),
-        cmocka_unit_test(a_restored_etcd_causes_a_new_list),
-        cmocka_unit_test(lists_again_after_an_outage),
-        cmocka_unit_test(a_silent_connection_is_replaced),
-        cmocka_unit_test(repeated_watch_failures_lead_to_a_new_list),
-        cmocka_unit_test(the_resource_version_is_kept_while_the_server_is_unreachable),
-        cmocka_unit_test(an_invalid_watch_spec_is_rejected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Converting YAML to JSON, and what is rejected. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/yaml_parse.h"
 #include "kube/yaml_write.h"
+#include "lib/test.h"
 
-static void yaml_values_are_converted_to_json(void **state)
+TEST(yaml_values_are_converted_to_json)
 {
     static const struct {
         const char *yaml, *json;
@@ -38,7 +33,6 @@ static void yaml_values_are_converted_to_json(void **state)
         {"---\na: 1\n...\n", "{\"a\":1}"},
         {"true: 1\n2: b", "{\"true\":1,\"2\":\"b\"}"},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         dc_autojson json_t *j = NULL;
@@ -52,7 +46,7 @@ static void yaml_values_are_converted_to_json(void **state)
 }
 
 /* Strings that YAML 1.1 would read as another type are quoted. */
-static void written_yaml_parses_back_to_the_same_value(void **state)
+TEST(written_yaml_parses_back_to_the_same_value)
 {
     static const struct {
         const char *json, *yaml;
@@ -66,7 +60,6 @@ static void written_yaml_parses_back_to_the_same_value(void **state)
          "---\npem: |\n  -----BEGIN\n  x\nurl: https://a.b/c\nt: \"\\t\\x01\\n\"\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autojson json_t *j = json_loads(cases[i].json, 0, NULL), *read = NULL;
         dc_autobuf struct dc_buf b = DC_BUF(4096), small = DC_BUF(16);
@@ -80,7 +73,7 @@ static void written_yaml_parses_back_to_the_same_value(void **state)
     }
 }
 
-static void unsupported_yaml_is_rejected_with_its_line(void **state)
+TEST(unsupported_yaml_is_rejected_with_its_line)
 {
     static const struct {
         const char *yaml, *why;
@@ -102,7 +95,6 @@ static void unsupported_yaml_is_rejected_with_its_line(void **state)
         {"a: b: c", "line 1: "},
         {"a:\n\t- b", "line 2: "},
     };
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
         json_t *j = NULL;
@@ -128,11 +120,10 @@ static int nested(int n, struct dc_err *err)
     return rc;
 }
 
-static void depth_size_and_node_count_are_limited(void **state)
+TEST(depth_size_and_node_count_are_limited)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
-    (void)state;
 
     assert_int_equal(nested(DC_YAML_MAX_DEPTH, &err), 0);
     assert_int_equal(nested(DC_YAML_MAX_DEPTH + 1, &err), -1);
@@ -155,11 +146,10 @@ static void depth_size_and_node_count_are_limited(void **state)
     assert_non_null(strstr(err.msg, "too many values"));
 }
 
-static void an_unreadable_file_is_reported(void **state)
+TEST(an_unreadable_file_is_reported)
 {
     struct dc_err err = {0};
     json_t *j = NULL;
-    (void)state;
 
     assert_int_equal(dc_yaml_file("/nonexistent/x", &j, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
@@ -168,13 +158,12 @@ static void an_unreadable_file_is_reported(void **state)
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
-static void several_documents_are_parsed_into_an_array(void **state)
+TEST(several_documents_are_parsed_into_an_array)
 {
     static const char text[] = "# one\n---\na: |\n  ---\n---\n---\n[2]\n",
                       cut[] = "a: 1\n---\n[";
     struct dc_err err = {0};
     dc_autojson json_t *all = NULL;
-    (void)state;
 
     assert_int_equal(dc_yaml_parse_all(cut, strlen(cut), &all, &err), -1);
     dc_err_clear(&err);
@@ -183,28 +172,13 @@ static void several_documents_are_parsed_into_an_array(void **state)
     assert_string_equal(json, "[{\"a\":\"---\\n\"},[2]]");
 }
 
-static void a_nul_character_survives_writing_and_parsing(void **state)
+TEST(a_nul_character_survives_writing_and_parsing)
 {
     dc_autojson json_t *map = json_pack("{ss%}", "value", "a\0b", (size_t)3), *all = NULL;
     dc_autobuf struct dc_buf text = DC_BUF(4096);
     struct dc_err err = {0};
-    (void)state;
 
     assert_true(dc_yaml_add_document(&text, map));
     assert_int_equal(dc_yaml_parse_all(text.data, text.len, &all, &err), 0);
     assert_true(json_equal(json_array_get(all, 0), map));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(yaml_values_are_converted_to_json),
-        cmocka_unit_test(written_yaml_parses_back_to_the_same_value),
-        cmocka_unit_test(unsupported_yaml_is_rejected_with_its_line),
-        cmocka_unit_test(depth_size_and_node_count_are_limited),
-        cmocka_unit_test(an_unreadable_file_is_reported),
-        cmocka_unit_test(several_documents_are_parsed_into_an_array),
-        cmocka_unit_test(a_nul_character_survives_writing_and_parsing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_location_struct_fields.c - every member of a spec is packed, copied and compared. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "decant/fill.h"
+#include "lib/test.h"
 #include "location/spec_fields.h"
 
 /* A spec in which only this member is set. */
@@ -25,9 +20,8 @@ static struct dc_fill_spec make_spec(const struct dc_spec_field *f)
     return spec;
 }
 
-static void all_but_handles_survive_packing(void **state)
+TEST(all_but_handles_survive_packing)
 {
-    (void)state;
     for (const struct dc_spec_field *f = dc_fill_fields; f->size > 0; f++) {
         const struct dc_fill_spec spec = make_spec(f);
         struct dc_buf bytes = DC_BUF(DC_PACKED_MAX);
@@ -44,11 +38,10 @@ static void all_but_handles_survive_packing(void **state)
     }
 }
 
-static void only_own_members_may_differ_in_a_shared_download(void **state)
+TEST(only_own_members_may_differ_in_a_shared_download)
 {
     const struct dc_fill_spec empty = {0};
 
-    (void)state;
     for (const struct dc_spec_field *f = dc_fill_fields; f->size > 0; f++) {
         const struct dc_fill_spec spec = make_spec(f);
 
@@ -60,21 +53,19 @@ static void only_own_members_may_differ_in_a_shared_download(void **state)
 }
 
 /* A duplicate row would hide a missing one from the compile-time count. */
-static void field_table_follows_the_struct_order(void **state)
+TEST(field_table_follows_the_struct_order)
 {
-    (void)state;
     for (const struct dc_spec_field *f = dc_fill_fields; f[1].size > 0; f++)
         assert_true(f->at + f->size <= f[1].at);
 }
 
-static void a_copy_outlives_its_original(void **state)
+TEST(a_copy_outlives_its_original)
 {
     char text[] = "secret";
     const struct dc_source_spec spec = {.password = text, .deny = (const char *[]){text, NULL}};
     struct dc_source_copy copy;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_source_copy_make(&spec, &copy, &err), 0);
     text[0] = '\0';
     assert_string_equal(copy.spec.password, "secret");
@@ -82,16 +73,4 @@ static void a_copy_outlives_its_original(void **state)
     assert_null(copy.spec.deny[1]);
     assert_null(copy.spec.allow);
     dc_source_copy_done(&copy);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_but_handles_survive_packing),
-        cmocka_unit_test(only_own_members_may_differ_in_a_shared_download),
-        cmocka_unit_test(field_table_follows_the_struct_order),
-        cmocka_unit_test(a_copy_outlives_its_original),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

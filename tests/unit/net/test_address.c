@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_address.c - which addresses a policy lets through. */
 #include <arpa/inet.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/un.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/address_policy.h"
 
 #define LIST(...)         \
@@ -29,7 +24,7 @@ static struct sockaddr_storage address(const char *text)
     return at;
 }
 
-static void allow_rules_override_deny_rules(void **state)
+TEST(allow_rules_override_deny_rules)
 {
     static const struct {
         const char *allow[3], *deny[4], *at, *rule; /* rule NULL: let through */
@@ -73,7 +68,6 @@ static void allow_rules_override_deny_rules(void **state)
         {{"0.0.0.0"}, {"127.0.0.0/8", "0.0.0.0"}, "0.0.0.0", "127.0.0.0/8"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct sockaddr_storage at = address(rows[i].at);
         struct dc_addresses *a = NULL;
@@ -91,7 +85,7 @@ static void allow_rules_override_deny_rules(void **state)
     }
 }
 
-static void other_families_are_refused(void **state)
+TEST(other_families_are_refused)
 {
     const struct sockaddr_un at = {.sun_family = AF_UNIX, .sun_path = "/run/x"};
     struct dc_addresses *a = NULL;
@@ -99,7 +93,6 @@ static void other_families_are_refused(void **state)
     const char *rule = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_true(dc_addresses_allow(NULL, (const struct sockaddr *)&at, &rule));
     assert_int_equal(dc_addresses_new(NULL, LIST("10.0.0.0/8"), &a, &err), 0);
     assert_false(dc_addresses_allow(a, (const struct sockaddr *)&at, &rule));
@@ -110,7 +103,7 @@ static void other_families_are_refused(void **state)
     assert_string_equal(dc_address_text((struct sockaddr *)&v6, text), "2001:db8::1");
 }
 
-static void bad_entries_are_named(void **state)
+TEST(bad_entries_are_named)
 {
     static const char *const bad[] = {
         "",
@@ -132,7 +125,6 @@ static void bad_entries_are_named(void **state)
     const char *many[DC_ADDRESSES_MAX + 2];
     struct dc_addresses *a = NULL;
 
-    (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(bad); i++) {
         const char *const *list = LIST("192.0.2.1", bad[i / 2]);
         struct dc_err err = {0};
@@ -158,12 +150,11 @@ static void bad_entries_are_named(void **state)
     dc_addresses_free(a);
 }
 
-static void address_lists_are_compared_by_content(void **state)
+TEST(address_lists_are_compared_by_content)
 {
     struct dc_addresses *a = NULL, *b = NULL, *c = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_addresses_new(LIST("::1"), LIST("::/0"), &a, &err), 0);
     assert_int_equal(dc_addresses_new(LIST("::1"), LIST("::/0"), &b, &err), 0);
     assert_int_equal(dc_addresses_new(LIST("::1"), NULL, &c, &err), 0);
@@ -178,15 +169,4 @@ static void address_lists_are_compared_by_content(void **state)
     dc_addresses_free(b);
     dc_addresses_free(c);
     dc_addresses_free(NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(allow_rules_override_deny_rules),
-        cmocka_unit_test(other_families_are_refused),
-        cmocka_unit_test(bad_entries_are_named),
-        cmocka_unit_test(address_lists_are_compared_by_content),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

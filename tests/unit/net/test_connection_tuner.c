@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_connection_tuner.c - the number of connections, on simulated networks. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/connection_tuner.h"
 
 enum { LOOK_MS = 200 };
@@ -49,7 +43,7 @@ static void run_for(struct run *r, const struct network *n, unsigned most, unsig
     }
 }
 
-static void connection_count_settles_where_more_gain_nothing(void **state)
+TEST(connection_count_settles_where_more_gain_nothing)
 {
     static const struct {
         const char *name;
@@ -76,7 +70,6 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
         {"almost no data arrives", {2000, 1000 * MB, 30, false}, 32, 1, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct run r = {.width.connections = 1};
 
@@ -88,25 +81,23 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
     }
 }
 
-static void trials_that_do_not_pay_become_rare(void **state)
+TEST(trials_that_do_not_pay_become_rare)
 {
     const struct network link = {12 * MB, 12 * MB, 30, false};
     const struct network throttled = {5 * MB, 1000 * MB, 30, false};
     struct run r = {.width.connections = 1};
 
-    (void)state;
     run_for(&r, &link, 32, 3600);
     assert_in_range(r.trials, 8, 11);
     run_for(&r, &throttled, 32, 1000);
     assert_int_equal(r.width.connections, 32);
 }
 
-static void connection_count_follows_refusals_and_the_limit(void **state)
+TEST(connection_count_follows_refusals_and_the_limit)
 {
     const struct network throttled = {5 * MB, 1000 * MB, 30, false};
     struct run r = {.width.connections = 1};
 
-    (void)state;
     run_for(&r, &throttled, 32, 2);
     dc_connection_tuner_shrink(&r.width, r.now_ms);
     run_for(&r, &throttled, 32, 10);
@@ -118,14 +109,4 @@ static void connection_count_follows_refusals_and_the_limit(void **state)
     assert_int_equal(r.width.connections, 3);
     run_for(&r, &throttled, 32, 30);
     assert_int_equal(r.width.connections, 32);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(connection_count_settles_where_more_gain_nothing),
-        cmocka_unit_test(trials_that_do_not_pay_become_rare),
-        cmocka_unit_test(connection_count_follows_refusals_and_the_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

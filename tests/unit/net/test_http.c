@@ -2,20 +2,15 @@
 /* unit/net/test_http.c - requests to a scripted server. */
 #include <netinet/in.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/http.h"
 
 /* A running request and its result. */
@@ -114,7 +109,7 @@ static void fetch_wait(struct fetch *f)
     assert_true(f->done);
 }
 
-static void body_arrives_in_every_framing(void **state)
+TEST(body_arrives_in_every_framing)
 {
     static const struct t_reply script[] = {{.body = "hello", .len = 5},
                                             {.body = "hello", .len = 5, .chunked = true},
@@ -124,7 +119,6 @@ static void body_arrives_in_every_framing(void **state)
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     for (size_t i = 0; i < 4; i++) {
         fetch_start(&f,
@@ -144,7 +138,7 @@ static void body_arrives_in_every_framing(void **state)
     t_server_stop(s);
 }
 
-static void request_is_sent_as_specified(void **state)
+TEST(request_is_sent_as_specified)
 {
     static const struct t_reply script[] = {{.body = "", .len = 0}};
     struct t_server *s = t_server_start(script, 1);
@@ -152,7 +146,6 @@ static void request_is_sent_as_specified(void **state)
     const char *const plain[] = {"Range: bytes=5-", NULL};
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"),
                                            .method = "PATCH",
@@ -173,14 +166,13 @@ static void request_is_sent_as_specified(void **state)
     t_server_stop(s);
 }
 
-static void refuses_split_headers_and_bad_urls(void **state)
+TEST(refuses_split_headers_and_bad_urls)
 {
     const char *const split[] = {"X: 1\r\nHost: evil", NULL};
     const struct dc_http_events ev = {.done = on_done};
     struct dc_err err = {0};
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     assert_int_equal(dc_http_start(f.http,
                                    &(struct dc_http_spec){.url = "http://a/", .headers = split},
@@ -195,7 +187,7 @@ static void refuses_split_headers_and_bad_urls(void **state)
     fetch_close(&f);
 }
 
-static void same_origin_redirect_keeps_credentials(void **state)
+TEST(same_origin_redirect_keeps_credentials)
 {
     static const struct t_reply script[] = {
         {.status = 302, .headers = "Location: /next\r\n", .body = "moved", .len = 5},
@@ -203,7 +195,6 @@ static void same_origin_redirect_keeps_credentials(void **state)
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/a/b"),
                                            .user = "u",
@@ -220,7 +211,7 @@ static void same_origin_redirect_keeps_credentials(void **state)
 }
 
 /* After redirects from server a to b and back, neither receives the credentials for a. */
-static void credentials_never_reach_another_origin(void **state)
+TEST(credentials_never_reach_another_origin)
 {
     char to_b[128], to_a[128];
     struct t_reply script_a[] = {{.status = 307, .headers = to_b}, {.body = "end", .len = 3}};
@@ -230,7 +221,6 @@ static void credentials_never_reach_another_origin(void **state)
     const char *const plain[] = {"Range: bytes=0-", NULL};
     struct fetch f = {0};
 
-    (void)state;
     snprintf(to_b, sizeof to_b, "Location: %s\r\n", t_server_url(b, "/b"));
     snprintf(to_a, sizeof to_a, "Location: %s\r\n", t_server_url(a, "/a2"));
     fetch_open(&f);
@@ -256,7 +246,7 @@ static void credentials_never_reach_another_origin(void **state)
 }
 
 /* The body of a redirect is not read, since it might never end. */
-static void a_redirect_with_a_long_body_is_left(void **state)
+TEST(a_redirect_with_a_long_body_is_left)
 {
     static char big[400000];
     static const struct t_reply script[] = {{.status = 302,
@@ -269,7 +259,6 @@ static void a_redirect_with_a_long_body_is_left(void **state)
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"),
                                            .stall_timeout_s = 1,
@@ -282,7 +271,7 @@ static void a_redirect_with_a_long_body_is_left(void **state)
     t_server_stop(s);
 }
 
-static void redirects_are_bounded_and_optional(void **state)
+TEST(redirects_are_bounded_and_optional)
 {
     static const struct t_reply round[] = {{.status = 301, .headers = "Location: /x\r\n"}};
     static const struct t_reply file[] = {
@@ -290,7 +279,6 @@ static void redirects_are_bounded_and_optional(void **state)
     struct t_server *s = t_server_start(round, 1), *t = t_server_start(file, 1);
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .max_redirects = 3});
     fetch_wait(&f);
@@ -314,7 +302,7 @@ static void redirects_are_bounded_and_optional(void **state)
     t_server_stop(t);
 }
 
-static void failures_have_kinds_and_texts(void **state)
+TEST(failures_have_kinds_and_texts)
 {
     static const struct t_reply script[] = {
         {.body = "half", .len = 4, .more_length = 4},
@@ -329,7 +317,6 @@ static void failures_have_kinds_and_texts(void **state)
     char gone[256];
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     for (size_t i = 0; i < DC_LEN(script); i++) {
         fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x?sig=secret")});
@@ -349,14 +336,13 @@ static void failures_have_kinds_and_texts(void **state)
     fetch_close(&f);
 }
 
-static void stall_and_total_timeouts_end_the_request(void **state)
+TEST(stall_and_total_timeouts_end_the_request)
 {
     static const struct t_reply script[] = {
         {.body = "abcd", .len = 4, .stall = true, .stall_after = 2}};
     struct t_server *s = t_server_start(script, 1);
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .stall_timeout_s = 1});
     fetch_wait(&f);
@@ -371,7 +357,7 @@ static void stall_and_total_timeouts_end_the_request(void **state)
 }
 
 /* The test is the server, and sends a line at each turn of the loop. */
-static void headers_that_trickle_are_a_stall(void **state)
+TEST(headers_that_trickle_are_a_stall)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof at;
@@ -380,7 +366,6 @@ static void headers_that_trickle_are_a_stall(void **state)
     struct fetch f = {0};
     char url[40];
 
-    (void)state;
     assert_int_equal(bind(listener, (struct sockaddr *)&at, size), 0);
     assert_int_equal(listen(listener, 1), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &size), 0);
@@ -410,7 +395,7 @@ static void refuse_next_chunk(struct fetch *f)
     assert_int_equal(f->answer, DC_HTTP_TAKEN);
 }
 
-static void a_pause_after_the_last_byte_leaves_the_loop_idle(void **state)
+TEST(a_pause_after_the_last_byte_leaves_the_loop_idle)
 {
     static const struct {
         const char *name;
@@ -425,7 +410,6 @@ static void a_pause_after_the_last_byte_leaves_the_loop_idle(void **state)
           .no_length = true}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_server *s = t_server_start(&rows[i].reply, 1);
         struct fetch f = {0};
@@ -450,7 +434,7 @@ static void a_pause_after_the_last_byte_leaves_the_loop_idle(void **state)
 }
 
 /* Whatever the server sends beyond the socket buffers would pile up in curl's memory. */
-static void a_receiver_that_stays_full_stops_the_server(void **state)
+TEST(a_receiver_that_stays_full_stops_the_server)
 {
     static char body[256 * DC_MIB];
     static const struct t_reply script[] = {
@@ -458,7 +442,6 @@ static void a_receiver_that_stays_full_stops_the_server(void **state)
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct fetch f = {0};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
     for (unsigned resumes = 0; resumes < 4000; resumes++) {
@@ -476,14 +459,13 @@ static void a_receiver_that_stays_full_stops_the_server(void **state)
 }
 
 /* A receiver that is full for longer than the stall timeout is not the server's fault. */
-static void a_full_receiver_is_no_stall(void **state)
+TEST(a_full_receiver_is_no_stall)
 {
     static char big[300000];
     static const struct t_reply script[] = {{.body = big, .len = sizeof big}};
     struct t_server *s = t_server_start(script, 1);
     struct fetch f = {.answer = DC_HTTP_FULL};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"),
                                            .stall_timeout_s = 1,
@@ -503,13 +485,12 @@ static void a_full_receiver_is_no_stall(void **state)
     t_server_stop(s);
 }
 
-static void receiver_can_stop_the_request(void **state)
+TEST(receiver_can_stop_the_request)
 {
     static const struct t_reply script[] = {{.body = "abcd", .len = 4}};
     struct t_server *s = t_server_start(script, 1);
     struct fetch f = {.answer = DC_HTTP_STOP};
 
-    (void)state;
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x")});
     fetch_wait(&f);
@@ -524,14 +505,13 @@ static void receiver_can_stop_the_request(void **state)
     t_server_stop(s);
 }
 
-static void callbacks_may_cancel_and_free(void **state)
+TEST(callbacks_may_cancel_and_free)
 {
     static const struct t_reply script[] = {{.body = "abcd", .len = 4}};
     static const struct t_reply stuck[] = {{.body = "abcd", .len = 4, .stall = true}};
     struct t_server *s = t_server_start(script, 1), *t = t_server_start(stuck, 1);
     struct fetch f = {0}, g;
 
-    (void)state;
     fetch_open(&f);
     g = f;
     fetch_start(&g, &(struct dc_http_spec){.url = t_server_url(t, "/x")});
@@ -553,7 +533,7 @@ static void callbacks_may_cancel_and_free(void **state)
     t_server_stop(t);
 }
 
-static void a_long_redirect_is_followed(void **state)
+TEST(a_long_redirect_is_followed)
 {
     enum { QUERY_BYTES = 30000 };
     char location[QUERY_BYTES + 32], expected[QUERY_BYTES + 32];
@@ -561,7 +541,6 @@ static void a_long_redirect_is_followed(void **state)
                                      {.body = "here", .len = 4}};
     struct fetch f = {0};
 
-    (void)state;
     snprintf(location, sizeof location, "Location: /next?%0*d\r\n", QUERY_BYTES, 1);
     snprintf(expected, sizeof expected, "GET /next?%0*d ", QUERY_BYTES, 1);
     struct t_server *s = t_server_start(script, DC_LEN(script));
@@ -572,27 +551,4 @@ static void a_long_redirect_is_followed(void **state)
     assert_non_null(strstr(t_server_request(s, 1), expected));
     fetch_close(&f);
     t_server_stop(s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(body_arrives_in_every_framing),
-        cmocka_unit_test(request_is_sent_as_specified),
-        cmocka_unit_test(refuses_split_headers_and_bad_urls),
-        cmocka_unit_test(same_origin_redirect_keeps_credentials),
-        cmocka_unit_test(credentials_never_reach_another_origin),
-        cmocka_unit_test(a_redirect_with_a_long_body_is_left),
-        cmocka_unit_test(redirects_are_bounded_and_optional),
-        cmocka_unit_test(failures_have_kinds_and_texts),
-        cmocka_unit_test(stall_and_total_timeouts_end_the_request),
-        cmocka_unit_test(headers_that_trickle_are_a_stall),
-        cmocka_unit_test(a_pause_after_the_last_byte_leaves_the_loop_idle),
-        cmocka_unit_test(a_receiver_that_stays_full_stops_the_server),
-        cmocka_unit_test(a_full_receiver_is_no_stall),
-        cmocka_unit_test(receiver_can_stop_the_request),
-        cmocka_unit_test(callbacks_may_cancel_and_free),
-        cmocka_unit_test(a_long_redirect_is_followed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_http_err.c - each way in which a certificate can be wrong has its own advice. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/http.h"
 #include "net/http_internal.h"
 
-static void certificate_errors_get_specific_advice(void **state)
+TEST(certificate_errors_get_specific_advice)
 {
     /* The words of curl 7.88 with OpenSSL 3. */
     static const struct {
@@ -30,7 +25,6 @@ static void certificate_errors_get_specific_advice(void **state)
          "its CA is unknown"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
 
@@ -41,23 +35,13 @@ static void certificate_errors_get_specific_advice(void **state)
     }
 }
 
-static void unknown_host_is_persistent_but_a_refused_connection_is_not(void **state)
+TEST(unknown_host_is_persistent_but_a_refused_connection_is_not)
 {
     struct dc_err unknown = {0}, down = {0};
 
-    (void)state;
     http_err_set(&unknown, CURLE_COULDNT_RESOLVE_HOST, "a.example/x", "", false);
     http_err_set(&down, CURLE_COULDNT_CONNECT, "a.example/x", "", false);
     assert_int_equal(unknown.kind, DC_REMOTE);
     assert_int_equal(unknown.sys, DC_HTTP_PERSISTENT_ERROR);
     assert_int_equal(down.sys, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(certificate_errors_get_specific_advice),
-        cmocka_unit_test(unknown_host_is_persistent_but_a_refused_connection_is_not)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

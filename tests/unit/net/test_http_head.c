@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_http_head.c - header lines as servers write them, and as they should not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/http_head.h"
 
 static void feed(struct http_head *h, const char *text)
@@ -21,11 +16,10 @@ static void feed(struct http_head *h, const char *text)
     }
 }
 
-static void header_fields_are_parsed(void **state)
+TEST(header_fields_are_parsed)
 {
     struct http_head h = {0};
 
-    (void)state;
     feed(&h, "HTTP/1.1 100 Continue\r\nX: y\r\n\r\n");
     assert_false(h.complete);
     feed(&h, "HTTP/2 206 \r\ncontent-length: 5\r\nContent-Range:bytes 5-9/10\r\n"
@@ -51,12 +45,11 @@ static void header_fields_are_parsed(void **state)
     http_head_done(&h);
 }
 
-static void invalid_header_values_are_ignored(void **state)
+TEST(invalid_header_values_are_ignored)
 {
     struct http_head h = {0};
     char line[6000] = "ETag: ", where[HTTP_LOCATION_MAX + 100] = "Location: ";
 
-    (void)state;
     memset(line + 6, 'e', 600);
     memset(where + 10, 'l', sizeof where - 12);
     feed(&h, "HTTP/1.1 200 OK\r\nContent-Length: -5\r\nContent-Range: bytes x\r\n"
@@ -73,11 +66,10 @@ static void invalid_header_values_are_ignored(void **state)
     assert_false(h.complete);
 }
 
-static void content_encoding_is_reported(void **state)
+TEST(content_encoding_is_reported)
 {
     struct http_head h = {0};
 
-    (void)state;
     feed(&h, "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Encoding: identity\r\n\r\n");
     assert_string_equal(h.parsed.content_encoding, "gzip");
     feed(&h,
@@ -89,7 +81,7 @@ static void content_encoding_is_reported(void **state)
 }
 
 /* It identifies a version only once no other version can be written in the same second. */
-static void last_modified_is_strong_only_when_old_enough(void **state)
+TEST(last_modified_is_strong_only_when_old_enough)
 {
     static const struct {
         const char *lines;
@@ -114,7 +106,6 @@ static void last_modified_is_strong_only_when_old_enough(void **state)
         {"Last-Modified: Mon, 01 Jan 2024 00:00:00 GMT\r\nDate: now\r\n", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct http_head h = {0};
 
@@ -125,7 +116,7 @@ static void last_modified_is_strong_only_when_old_enough(void **state)
     }
 }
 
-static void content_range_is_parsed_or_refused(void **state)
+TEST(content_range_is_parsed_or_refused)
 {
     static const struct {
         const char *value;
@@ -154,7 +145,6 @@ static void content_range_is_parsed_or_refused(void **state)
         {"", false, {0}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct http_range r = {.first = 99};
 
@@ -166,11 +156,10 @@ static void content_range_is_parsed_or_refused(void **state)
     }
 }
 
-static void status_416_gives_a_total_but_no_range(void **state)
+TEST(status_416_gives_a_total_but_no_range)
 {
     struct http_head h = {0};
 
-    (void)state;
     feed(&h, "HTTP/1.1 416 No\r\nContent-Range: bytes */77\r\n\r\n");
     assert_false(h.parsed.has_range);
     assert_int_equal(h.parsed.range_total, 77);
@@ -178,27 +167,12 @@ static void status_416_gives_a_total_but_no_range(void **state)
     assert_false(h.parsed.has_range); /* two different values are ignored */
 }
 
-static void status_203_is_200(void **state)
+TEST(status_203_is_200)
 {
     struct http_head h = {0};
 
-    (void)state;
     feed(&h, "HTTP/1.1 203 Non-Authoritative Information\r\n\r\n");
     assert_int_equal(h.parsed.status, 200);
     feed(&h, "HTTP/2 203\r\nContent-Range: bytes 1-2/3\r\n\r\n");
     assert_int_equal(h.parsed.status, 206);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(header_fields_are_parsed),
-        cmocka_unit_test(invalid_header_values_are_ignored),
-        cmocka_unit_test(content_encoding_is_reported),
-        cmocka_unit_test(last_modified_is_strong_only_when_old_enough),
-        cmocka_unit_test(content_range_is_parsed_or_refused),
-        cmocka_unit_test(status_416_gives_a_total_but_no_range),
-        cmocka_unit_test(status_203_is_200),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_http_limits.c - addresses that may not be reached, and a limit shared by requests. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/source.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/http.h"
 
 struct fetch {
@@ -107,7 +102,7 @@ static const char *named(struct t_server *s, const char *host, char url[128])
     return url;
 }
 
-static void denied_addresses_are_refused(void **state)
+TEST(denied_addresses_are_refused)
 {
     static const struct {
         const char *host, *allow, *deny, *says; /* says NULL: served */
@@ -124,7 +119,6 @@ static void denied_addresses_are_refused(void **state)
     };
     static const struct t_reply reply = {.body = "hello", .len = 5};
     struct t_server *s = t_server_start(&reply, 1);
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct client *c;
@@ -151,7 +145,7 @@ static void denied_addresses_are_refused(void **state)
     t_server_stop(s);
 }
 
-static void redirects_are_checked_against_the_address_policy(void **state)
+TEST_WITH(redirects_are_checked_against_the_address_policy, client_open, client_close)
 {
     static const struct t_reply second[] = {{.body = "secret", .len = 6}};
     struct t_server *b = t_server_start(second, 1);
@@ -174,7 +168,7 @@ static void redirects_are_checked_against_the_address_policy(void **state)
 }
 
 /* Open connections are not checked again, so the lists of the first request stay in force. */
-static void lists_do_not_change(void **state)
+TEST_WITH(lists_do_not_change, client_open, client_close)
 {
     static const struct t_reply reply = {.body = "hello", .len = 5};
     const char *const deny[] = {"10.0.0.0/8", NULL}, *const other[] = {"127.0.0.0/8", NULL};
@@ -205,7 +199,7 @@ static void lists_do_not_change(void **state)
  * The proxy itself may be at a denied address, and may resolve names that we cannot. It is not
  * asked for hosts with a denied address.
  */
-static void rules_hold_through_proxies(void **state)
+TEST(rules_hold_through_proxies)
 {
     static const struct {
         const char *url, *except, *says; /* says NULL: the proxy answers */
@@ -219,7 +213,6 @@ static void rules_hold_through_proxies(void **state)
     };
     static const struct t_reply reply = {.body = "hello", .len = 5};
     struct t_server *proxy = t_server_start(&reply, 1);
-    (void)state;
 
     setenv("http_proxy", t_server_url(proxy, ""), 1);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -249,7 +242,7 @@ static void rules_hold_through_proxies(void **state)
     t_server_stop(proxy);
 }
 
-static void redirects_also_go_through_the_proxy(void **state)
+TEST_WITH(redirects_also_go_through_the_proxy, client_open, client_close)
 {
     static const struct t_reply replies[] = {
         {.status = 302, .headers = "Location: http://127.0.0.9:1/secret\r\n"},
@@ -274,7 +267,7 @@ static void redirects_also_go_through_the_proxy(void **state)
     t_server_stop(proxy);
 }
 
-static void proxy_errors_name_the_proxy_but_not_its_password(void **state)
+TEST(proxy_errors_name_the_proxy_but_not_its_password)
 {
     static const struct {
         const char *url;
@@ -289,7 +282,6 @@ static void proxy_errors_name_the_proxy_but_not_its_password(void **state)
         {"http://name.invalid/x", {.silent = true}, DC_REMOTE, "name.invalid"},
     };
     char proxy[128];
-    (void)state;
 
     for (size_t i = 0; i <= DC_LEN(rows); i++) {
         bool dead = i == DC_LEN(rows);
@@ -327,7 +319,7 @@ static bool all_begun(const struct fetch f[3])
 }
 
 /* Three requests share the limit equally, and waiting does not count as a stall. */
-static void concurrent_requests_share_the_rate_limit(void **state)
+TEST_WITH(concurrent_requests_share_the_rate_limit, client_open, client_close)
 {
     static char big[400000];
     static const struct t_reply reply = {.body = big, .len = sizeof big};
@@ -369,7 +361,7 @@ static void concurrent_requests_share_the_rate_limit(void **state)
     t_server_stop(s);
 }
 
-static void a_held_request_can_be_cancelled(void **state)
+TEST_WITH(a_held_request_can_be_cancelled, client_open, client_close)
 {
     static char big[100000];
     static const struct t_reply reply = {.body = big, .len = sizeof big};
@@ -406,7 +398,7 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 }
 
 /* The bound holds however slow the machine is. */
-static void an_upload_follows_the_limit(void **state)
+TEST_WITH(an_upload_follows_the_limit, client_open, client_close)
 {
     enum { RATE = 2000, SIZE = 200000, BURST = 16384, CHUNK = 256 };
     static const struct t_reply reply = {.hold_after = 1};
@@ -435,21 +427,4 @@ static void an_upload_follows_the_limit(void **state)
     assert_false(dc_http_is_limited(c->http, UINT64_MAX));
     dc_http_cancel(f.req);
     t_server_stop(s);
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, client_open, client_close)
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(denied_addresses_are_refused),
-        TEST(redirects_are_checked_against_the_address_policy),
-        TEST(lists_do_not_change),
-        cmocka_unit_test(rules_hold_through_proxies),
-        TEST(redirects_also_go_through_the_proxy),
-        cmocka_unit_test(proxy_errors_name_the_proxy_but_not_its_password),
-        TEST(concurrent_requests_share_the_rate_limit),
-        TEST(a_held_request_can_be_cancelled),
-        TEST(an_upload_follows_the_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_loop.c - watchers, timers, posted work and hooks, also when they remove each other. */
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "net/loop.h"
 
 static struct dc_loop *make(void)
@@ -58,12 +53,11 @@ static void b_ready(struct dc_loop_fd *w, uint32_t events)
 }
 
 /* Both are ready in one batch; whichever runs first takes the other away. */
-static void a_watcher_may_remove_another(void **state)
+TEST(a_watcher_may_remove_another)
 {
     struct dc_err err = {0};
     struct pair p = {.loop = make()};
 
-    (void)state;
     p.a =
         (struct dc_loop_fd){.ready = a_ready, .fd = eventfd(1, EFD_CLOEXEC), .events = EPOLLIN};
     p.b =
@@ -79,12 +73,11 @@ static void a_watcher_may_remove_another(void **state)
     dc_loop_free(p.loop);
 }
 
-static void events_can_change_and_a_bad_fd_is_refused(void **state)
+TEST(events_can_change_and_a_bad_fd_is_refused)
 {
     struct dc_err err = {0};
     struct pair p = {.loop = make()};
 
-    (void)state;
     p.a = (struct dc_loop_fd){.ready = a_ready, .fd = eventfd(1, EFD_CLOEXEC), .events = 0};
     assert_int_equal(dc_loop_fd_add(p.loop, &p.a, &err), 0);
     turn(p.loop, 0);
@@ -127,14 +120,13 @@ static void tick_fire(struct dc_loop_timer *t)
         dc_loop_timer_arm(k->loop, &k->t, 0);
 }
 
-static void timers_fire_in_order(void **state)
+TEST(timers_fire_in_order)
 {
     struct dc_loop *loop = make();
     static const uint64_t delay[] = {60, 20, 40, 20}; /* arming four may take some ms */
     struct order order = {0};
     struct tick k[4];
 
-    (void)state;
     for (size_t i = 0; i < 4; i++) {
         k[i] = (struct tick){
             .t.fire = tick_fire, .loop = loop, .order = &order, .name = (char)('a' + i)};
@@ -146,7 +138,7 @@ static void timers_fire_in_order(void **state)
     dc_loop_free(loop);
 }
 
-static void a_timer_may_disarm_another_and_rearm_itself(void **state)
+TEST(a_timer_may_disarm_another_and_rearm_itself)
 {
     struct dc_loop *loop = make();
     struct order order = {0};
@@ -158,7 +150,6 @@ static void a_timer_may_disarm_another_and_rearm_itself(void **state)
                      .other = &b,
                      .again = true};
 
-    (void)state;
     dc_loop_timer_arm(loop, &a.t, 0);
     dc_loop_timer_arm(loop, &b.t, 0);
     /* A fires once, because its second time is in the next iteration; b never fires. */
@@ -204,7 +195,7 @@ static void *post_two(void *arg)
     return NULL;
 }
 
-static void work_comes_from_other_threads(void **state)
+TEST(work_comes_from_other_threads)
 {
     struct dc_loop *loop = make();
     struct dc_err err = {0};
@@ -213,7 +204,6 @@ static void work_comes_from_other_threads(void **state)
                        {.w.run = job_run, .loop = loop, .runs = &runs}};
     pthread_t thread;
 
-    (void)state;
     assert_int_equal(pthread_create(&thread, NULL, post_two, j), 0);
     assert_int_equal(dc_loop_run(loop, &err), 0);
     pthread_join(thread, NULL);
@@ -233,13 +223,12 @@ static void hook_run(struct dc_loop_hook *h)
     dc_container_of(h, struct hook, h)->runs++;
 }
 
-static void hooks_run_before_sleep(void **state)
+TEST(hooks_run_before_sleep)
 {
     struct dc_loop *loop = make();
     struct hook h[17] = {0};
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < 17; i++)
         h[i].h.before_sleep = hook_run;
     for (size_t i = 0; i < 16; i++)
@@ -260,14 +249,13 @@ static void never_ready(struct dc_loop_fd *w, uint32_t events)
     fail_msg("descriptor %d is reported with %u after it was closed", w->fd, events);
 }
 
-static void closed_descriptor_has_a_copy(void **state)
+TEST(closed_descriptor_has_a_copy)
 {
     struct dc_loop *loop = make();
     struct dc_loop_fd w = {.ready = never_ready, .fd = eventfd(1, 0), .events = EPOLLIN};
     dc_autoclose int copy = dup(w.fd);
     struct dc_err err = {0};
 
-    (void)state;
     assert_true(copy >= 0);
     assert_int_equal(dc_loop_fd_add(loop, &w, &err), 0);
     assert_int_equal(dc_loop_close_fd(loop, w.fd), 0);
@@ -289,18 +277,4 @@ static void closed_descriptor_has_a_copy(void **state)
     dc_loop_fd_remove(loop, &w);
     assert_int_equal(close(w.fd), 0);
     dc_loop_free(loop);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_watcher_may_remove_another),
-        cmocka_unit_test(events_can_change_and_a_bad_fd_is_refused),
-        cmocka_unit_test(timers_fire_in_order),
-        cmocka_unit_test(a_timer_may_disarm_another_and_rearm_itself),
-        cmocka_unit_test(work_comes_from_other_threads),
-        cmocka_unit_test(hooks_run_before_sleep),
-        cmocka_unit_test(closed_descriptor_has_a_copy),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_proxy.c - which proxy the environment selects, and for which hosts. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/proxy.h"
 
 static const char *const variables[] = {"http_proxy",  "HTTP_PROXY", "https_proxy",
@@ -35,7 +30,7 @@ static const char *found(const struct dc_proxies *p, const char *text, struct dc
     return proxy ? proxy->url : "";
 }
 
-static void proxy_is_chosen_by_scheme(void **state)
+TEST_WITH(proxy_is_chosen_by_scheme, clear, NULL)
 {
     static const struct {
         const char *name, *value, *http, *https; /* "": none */
@@ -67,26 +62,24 @@ static void proxy_is_chosen_by_scheme(void **state)
 }
 
 /* In a CGI program, the client controls HTTP_PROXY. */
-static void http_proxy_is_ignored_in_a_cgi_program(void **state)
+TEST_WITH(http_proxy_is_ignored_in_a_cgi_program, clear, NULL)
 {
     struct dc_proxies p = {0};
     struct dc_err err = {0};
 
-    (void)state;
     setenv("HTTP_PROXY", "http://p:3128", 1);
     setenv("REQUEST_METHOD", "GET", 1);
     assert_int_equal(dc_proxies_read(&p, &err), 0);
     assert_null(p.http.url);
 }
 
-static void users_stay_out_of_the_text(void **state)
+TEST_WITH(users_stay_out_of_the_text, clear, NULL)
 {
     static const char *const bad[] = {"ftp://some:secret@p", "http://", "http://some:secret@",
                                       "http://some:secret@p:port", "some secret"};
     struct dc_proxies p = {0};
     struct dc_err err = {0};
 
-    (void)state;
     setenv("https_proxy", "http://some:sec%40ret@p:3128", 1);
     assert_int_equal(dc_proxies_read(&p, &err), 0);
     assert_string_equal(p.https.url, "http://p:3128");
@@ -104,7 +97,7 @@ static void users_stay_out_of_the_text(void **state)
     }
 }
 
-static void no_proxy_exempts_matching_hosts(void **state)
+TEST_WITH(no_proxy_exempts_matching_hosts, clear, NULL)
 {
     static const struct {
         const char *except, *url;
@@ -134,7 +127,6 @@ static void no_proxy_exempts_matching_hosts(void **state)
         {".", "http://example.org/x", false},
     };
 
-    (void)state;
     setenv("all_proxy", "p:3128", 1);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_proxies p = {0};
@@ -147,16 +139,4 @@ static void no_proxy_exempts_matching_hosts(void **state)
             fail_msg("%s with no_proxy=%s", rows[i].url, rows[i].except);
         dc_proxies_done(&p);
     }
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup(f, clear)
-    const struct CMUnitTest tests[] = {
-        TEST(proxy_is_chosen_by_scheme),
-        TEST(http_proxy_is_ignored_in_a_cgi_program),
-        TEST(users_stay_out_of_the_text),
-        TEST(no_proxy_exempts_matching_hosts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_rate.c - bytes a second, over simulated time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "net/http_internal.h"
 
-static void zero_limit_never_waits(void **state)
+TEST(zero_limit_never_waits)
 {
     struct dc_rate r;
 
-    (void)state;
     dc_rate_init(&r, 0, 5);
     for (int i = 0; i < 5; i++) {
         assert_int_equal(dc_rate_wait_ns(&r, 5), 0);
@@ -24,7 +17,7 @@ static void zero_limit_never_waits(void **state)
 }
 
 /* This holds for any piece size, and with late timers. */
-static void rate_is_reached_but_not_exceeded(void **state)
+TEST(rate_is_reached_but_not_exceeded)
 {
     static const struct {
         const char *name;
@@ -40,7 +33,6 @@ static void rate_is_reached_but_not_exceeded(void **state)
         {"10 GB/s with late timers", 10000000000, 16384, 1000000},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const uint64_t start = 77 * DC_NS_PER_S;
         uint64_t now = start, spent = 0;
@@ -65,12 +57,11 @@ static void rate_is_reached_but_not_exceeded(void **state)
 }
 
 /* After an idle hour, the budget is only a tenth of a second. */
-static void silence_is_not_saved_up(void **state)
+TEST(silence_is_not_saved_up)
 {
     const uint64_t hour = 3600 * DC_NS_PER_S;
     struct dc_rate r;
 
-    (void)state;
     dc_rate_init(&r, 1000000, 0);
     assert_int_equal(dc_rate_wait_ns(&r, hour), 0);
     dc_rate_spend(&r, 100000);
@@ -82,11 +73,10 @@ static void silence_is_not_saved_up(void **state)
     assert_int_equal(dc_rate_wait_ns(&r, hour - 5), DC_NS_PER_S + 1000);
 }
 
-static void extreme_values_do_not_overflow(void **state)
+TEST(extreme_values_do_not_overflow)
 {
     struct dc_rate r;
 
-    (void)state;
     dc_rate_init(&r, UINT64_MAX, 1);
     assert_int_equal(dc_rate_wait_ns(&r, UINT64_MAX), 0);
     for (int i = 0; i < 1000; i++)
@@ -96,15 +86,4 @@ static void extreme_values_do_not_overflow(void **state)
         dc_rate_spend(&r, UINT64_MAX);
     assert_true(dc_rate_wait_ns(&r, 1) > 100ull * UINT32_MAX);
     assert_true(dc_rate_wait_ns(&r, UINT64_MAX) > 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(zero_limit_never_waits),
-        cmocka_unit_test(rate_is_reached_but_not_exceeded),
-        cmocka_unit_test(silence_is_not_saved_up),
-        cmocka_unit_test(extreme_values_do_not_overflow),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

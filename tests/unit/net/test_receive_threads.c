@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_receive_threads.c - responses whose bodies are received on other threads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/system/memory.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/receive_thread.h"
 
 enum { THREADS = 3 };
@@ -173,7 +168,7 @@ static void fetch_whole_file(struct client *c)
 
 static const struct t_reply whole_file = {.body = file, .len = sizeof file};
 
-static void a_body_arrives_whole_however_its_end_is_marked(void **state)
+TEST_WITH(a_body_arrives_whole_however_its_end_is_marked, open_client, close_client)
 {
     static const struct t_reply replies[] = {
         {.body = file, .len = sizeof file},
@@ -189,7 +184,7 @@ static void a_body_arrives_whole_however_its_end_is_marked(void **state)
     assert_int_equal(t_server_connections(c->server), 1);
 }
 
-static void a_small_body_needs_no_thread(void **state)
+TEST_WITH(a_small_body_needs_no_thread, open_client, close_client)
 {
     static const struct t_reply reply = {.body = file, .len = 200000, .fragment = 10000};
     struct client *c = *state;
@@ -222,7 +217,7 @@ static uint64_t fetch_many_files(struct client *c)
     return count_threads(c);
 }
 
-static void the_loop_receives_when_all_threads_are_busy(void **state)
+TEST_WITH(the_loop_receives_when_all_threads_are_busy, open_client, close_client)
 {
     struct client *c = *state;
 
@@ -230,7 +225,7 @@ static void the_loop_receives_when_all_threads_are_busy(void **state)
     assert_int_equal(fetch_many_files(c), THREADS);
 }
 
-static void the_loop_receives_when_memory_is_refused(void **state)
+TEST_WITH(the_loop_receives_when_memory_is_refused, open_client, close_client)
 {
     struct client *c = *state;
 
@@ -239,7 +234,7 @@ static void the_loop_receives_when_memory_is_refused(void **state)
     assert_int_equal(fetch_many_files(c), 1);
 }
 
-static void a_pause_reaches_the_server_and_is_no_stall(void **state)
+TEST_WITH(a_pause_reaches_the_server_and_is_no_stall, open_client, close_client)
 {
     struct client *c = *state;
     struct fetch f = {.pause_at = 4 * DC_MIB};
@@ -255,7 +250,7 @@ static void a_pause_reaches_the_server_and_is_no_stall(void **state)
     await_whole_file(c, &f);
 }
 
-static void a_cut_or_stalled_body_is_delivered_and_then_fails(void **state)
+TEST_WITH(a_cut_or_stalled_body_is_delivered_and_then_fails, open_client, close_client)
 {
     enum { SENT = 5000001 };
     static const struct t_reply replies[] = {
@@ -276,7 +271,7 @@ static void a_cut_or_stalled_body_is_delivered_and_then_fails(void **state)
     assert_int_equal(count_threads(c), 1);
 }
 
-static void a_request_that_ends_early_frees_its_thread(void **state)
+TEST_WITH(a_request_that_ends_early_frees_its_thread, open_client, close_client)
 {
     struct client *c = *state;
     struct fetch stopped = {.stop_at = 4 * DC_MIB}, cancelled = {.cancel_at = 4 * DC_MIB},
@@ -299,7 +294,7 @@ static void a_request_that_ends_early_frees_its_thread(void **state)
     assert_int_equal(count_threads(c), 1);
 }
 
-static void the_pool_can_be_freed_while_a_thread_receives(void **state)
+TEST_WITH(the_pool_can_be_freed_while_a_thread_receives, open_client, close_client)
 {
     struct client *c = *state;
     struct fetch f = {.pause_at = 4 * DC_MIB};
@@ -313,7 +308,7 @@ static void the_pool_can_be_freed_while_a_thread_receives(void **state)
     assert_false(f.has_ended);
 }
 
-static void a_thread_receives_into_the_offered_places(void **state)
+TEST_WITH(a_thread_receives_into_the_offered_places, open_client, close_client)
 {
     static char destination[sizeof file];
     struct client *c = *state;
@@ -325,7 +320,7 @@ static void a_thread_receives_into_the_offered_places(void **state)
     assert_in_range(f.placed, sizeof file / 2, sizeof file - DC_MIB / 2);
 }
 
-static void threads_share_the_rate_limit(void **state)
+TEST_WITH(threads_share_the_rate_limit, open_client, close_client)
 {
     struct client *c = *state;
     const uint64_t started_ms = dc_clock_ms();
@@ -336,22 +331,7 @@ static void threads_share_the_rate_limit(void **state)
     assert_true(dc_clock_ms() - started_ms >= 1500);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, open_client, close_client)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(a_body_arrives_whole_however_its_end_is_marked),
-        TEST(a_small_body_needs_no_thread),
-        TEST(the_loop_receives_when_all_threads_are_busy),
-        TEST(the_loop_receives_when_memory_is_refused),
-        TEST(a_pause_reaches_the_server_and_is_no_stall),
-        TEST(a_cut_or_stalled_body_is_delivered_and_then_fails),
-        TEST(a_request_that_ends_early_frees_its_thread),
-        TEST(the_pool_can_be_freed_while_a_thread_receives),
-        TEST(a_thread_receives_into_the_offered_places),
-        TEST(threads_share_the_rate_limit),
-    };
-
-    return cmocka_run_group_tests(tests, fill_file, NULL);
+    return t_run_tests(fill_file, NULL);
 }

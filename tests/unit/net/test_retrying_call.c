@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_retrying_call.c - which answers are tried again, how often, and ranges that resume. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/err.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/retrying_call.h"
 
 enum { SIZE = 100000, MAX_TRIES = 3 };
@@ -72,7 +67,7 @@ static struct result run_call(const struct t_reply *script, size_t n,
     return r;
 }
 
-static void number_of_retries_is_limited(void **state)
+TEST(number_of_retries_is_limited)
 {
     static const struct {
         struct t_reply reply;
@@ -84,7 +79,6 @@ static void number_of_retries_is_limited(void **state)
         {{.status = 404}, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct result r = run_call(&rows[i].reply, 1, NULL);
 
@@ -93,13 +87,12 @@ static void number_of_retries_is_limited(void **state)
     }
 }
 
-static void retry_after_is_obeyed(void **state)
+TEST(retry_after_is_obeyed)
 {
     const struct t_reply script[] = {{.status = 429, .headers = "Retry-After: 1\r\n"},
                                      {.body = "ok", .len = 2}};
     const struct result r = run_call(script, DC_LEN(script), NULL);
 
-    (void)state;
     assert_int_equal(r.err.kind, DC_OK);
     assert_int_equal(r.requests, 2);
     assert_true(r.took_ms >= 1000);
@@ -115,7 +108,7 @@ static int keep_bytes(struct dc_call_range *r, const void *data, size_t len, str
 
 #define FILE_AS(tag) .body = file, .len = SIZE, .etag = "\"" tag "\""
 
-static void a_range_resumes_and_each_byte_comes_once(void **state)
+TEST(a_range_resumes_and_each_byte_comes_once)
 {
     static const struct {
         const char *name;
@@ -150,7 +143,6 @@ static void a_range_resumes_and_each_byte_comes_once(void **state)
         {"the range cannot be satisfied", {.status = 416}, UINT64_MAX, 20000, DC_OK},
     };
 
-    (void)state;
     for (size_t i = 0; i < SIZE; i++)
         file[i] = (char)(i * i >> 7);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -175,38 +167,23 @@ static int refuse_bytes(struct dc_call_range *r, const void *data, size_t len,
     return dc_fail(err, DC_REMOTE, 0, "%zu bytes are refused", len);
 }
 
-static void a_failure_of_the_taker_is_not_tried_again(void **state)
+TEST(a_failure_of_the_taker_is_not_tried_again)
 {
     const struct t_reply whole = {FILE_AS("a")};
     struct dc_call_range range = {.end = SIZE, .take = refuse_bytes};
     const struct result r = run_call(&whole, 1, &range);
 
-    (void)state;
     assert_int_equal(r.err.kind, DC_REMOTE);
     assert_int_equal(r.requests, 1);
     assert_int_equal(range.at, 0);
 }
 
 /* Registries keep the state of an upload in its URL. */
-static void a_long_location_is_complete(void **state)
+TEST(a_long_location_is_complete)
 {
     char location[10000];
     const struct t_reply reply = {.status = 202, .headers = location};
 
-    (void)state;
     (void)snprintf(location, sizeof location, "Location: /%09000d\r\n", 1);
     assert_int_equal(run_call(&reply, 1, NULL).location_len, 9001);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(number_of_retries_is_limited),
-        cmocka_unit_test(retry_after_is_obeyed),
-        cmocka_unit_test(a_range_resumes_and_each_byte_comes_once),
-        cmocka_unit_test(a_failure_of_the_taker_is_not_tried_again),
-        cmocka_unit_test(a_long_location_is_complete),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

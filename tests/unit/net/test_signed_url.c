@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_signed_url.c - the expiry of signed URLs, and what a renewal keeps. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "net/signed_url.h"
 
 #define S3 "X-Amz-Date=20231114T221220Z&X-Amz-Expires=60&X-Amz-Signature=a"
 
-static void url_signatures_and_expiry_are_recognised(void **state)
+TEST(url_signatures_and_expiry_are_recognised)
 {
     static const struct {
         const char *url, *rest;
@@ -43,7 +37,6 @@ static void url_signatures_and_expiry_are_recognised(void **state)
         {"/a?&expires&se=%00&", "/a?&expires&se=%00&", 0, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autofree char *rest = dc_url_remove_signature(rows[i].url);
 
@@ -51,12 +44,4 @@ static void url_signatures_and_expiry_are_recognised(void **state)
         assert_int_equal(dc_url_get_expiry(rows[i].url).at_s, rows[i].at_s);
         assert_int_equal(dc_url_get_expiry(rows[i].url).is_uncertain, rows[i].is_uncertain);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(url_signatures_and_expiry_are_recognised),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,23 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_url.c - origins, redirects, and secrets that are removed from a URL's text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/url.h"
 
-static void credentials_are_removed_from_the_url(void **state)
+TEST(credentials_are_removed_from_the_url)
 {
     struct dc_url u = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(
         dc_url_parse("https://a%40b:p%3Aw@Host.example/disk.img?token=1#x", &u, &err), 0);
     assert_string_equal(u.user, "a@b");
@@ -31,12 +25,11 @@ static void credentials_are_removed_from_the_url(void **state)
     dc_url_done(&u);
 }
 
-static void only_http_urls_are_accepted(void **state)
+TEST(only_http_urls_are_accepted)
 {
     static const char *const bad[] = {"",         "ftp://host/x",  "file:///etc/passwd",
                                       "https://", "http://ho st/", "nonsense://x"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(bad); i++) {
         struct dc_url u = {0};
         struct dc_err err = {0};
@@ -48,7 +41,7 @@ static void only_http_urls_are_accepted(void **state)
 }
 
 /* As people paste them, and as servers redirect. */
-static void pasted_urls_are_cleaned_up(void **state)
+TEST(pasted_urls_are_cleaned_up)
 {
     static const char *const rows[][2] = {
         {" http://a/x ", "http://a/x"},
@@ -63,7 +56,6 @@ static void pasted_urls_are_cleaned_up(void **state)
     struct dc_url url = {0}, next = {0};
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(dc_url_parse(rows[i][0], &url, &err), 0);
         assert_string_equal(url.text, rows[i][1]);
@@ -80,7 +72,7 @@ static void pasted_urls_are_cleaned_up(void **state)
     assert_null(dc_url_unescape("/a%00b"));
 }
 
-static void redirect_location_is_resolved_against_the_base(void **state)
+TEST(redirect_location_is_resolved_against_the_base)
 {
     static const struct {
         const char *base, *location, *want;
@@ -96,7 +88,6 @@ static void redirect_location_is_resolved_against_the_base(void **state)
         {"https://a/x", "https://a:443/", "https://a:443/", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_url base = {0}, next = {0};
         struct dc_err err = {0};
@@ -111,26 +102,13 @@ static void redirect_location_is_resolved_against_the_base(void **state)
     }
 }
 
-static void refuses_other_schemes_on_the_way(void **state)
+TEST(refuses_other_schemes_on_the_way)
 {
     struct dc_url base = {0}, next = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_url_parse("http://a/x", &base, &err), 0);
     assert_int_equal(dc_url_follow(&base, "file:///etc/passwd", &next, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_url_done(&base);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(credentials_are_removed_from_the_url),
-        cmocka_unit_test(only_http_urls_are_accepted),
-        cmocka_unit_test(pasted_urls_are_cleaned_up),
-        cmocka_unit_test(redirect_location_is_resolved_against_the_base),
-        cmocka_unit_test(refuses_other_schemes_on_the_way),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/net/test_wakeup.c - wakeups from another thread, and closing with a signal pending. */
+#include "lib/test.h"
 #include "net/wakeup.h"
 
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 struct ears {
     struct dc_wakeup wakeup;
@@ -39,14 +34,13 @@ static void *ring(void *arg)
     return NULL;
 }
 
-static void signal_from_another_thread_wakes_the_loop(void **state)
+TEST(signal_from_another_thread_wakes_the_loop)
 {
     struct dc_loop *loop = NULL;
     struct ears e = {0};
     struct dc_err err = {0};
     pthread_t t;
 
-    (void)state;
     assert_int_equal(dc_loop_new(&loop, &err), 0);
     assert_int_equal(dc_wakeup_open(&e.wakeup, loop, (struct dc_waker){hear, &e}, &err), 0);
     turn(loop, 0);
@@ -76,22 +70,12 @@ static void signal_from_another_thread_wakes_the_loop(void **state)
     dc_loop_free(loop);
 }
 
-static void wakeup_works_without_a_loop(void **state)
+TEST(wakeup_works_without_a_loop)
 {
     struct ears e = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_wakeup_open(&e.wakeup, NULL, (struct dc_waker){0}, &err), 0);
     dc_wakeup_signal(&e.wakeup);
     dc_wakeup_close(&e.wakeup);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(signal_from_another_thread_wakes_the_loop),
-        cmocka_unit_test(wakeup_works_without_a_loop),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_connection_verdict.c - from API objects to the verdict on an address. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <stdio.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 #include "runtime/process/runtime.h"
 #include "shared/network/connection_verdict.h"
 #include "shared/network/network_records.h"
@@ -245,9 +240,8 @@ static struct dc_connection_judgement judge(const struct row *row)
     return result;
 }
 
-static void addresses_lead_to_the_policies_of_their_pods(void **state)
+TEST(addresses_lead_to_the_policies_of_their_pods)
 {
-    (void)state;
     for (const struct row *row = rows; row < rows + DC_LEN(rows); row++) {
         load_cluster(row->objects);
         const struct dc_connection_judgement j = judge(row);
@@ -263,9 +257,8 @@ static void addresses_lead_to_the_policies_of_their_pods(void **state)
     }
 }
 
-static void a_failed_lookup_allows_nothing(void **state)
+TEST(a_failed_lookup_allows_nothing)
 {
-    (void)state;
     for (const struct row *row = rows; row < rows + DC_LEN(rows); row++) {
         load_cluster(row->objects);
         for (int n = 0;; n++) {
@@ -280,13 +273,12 @@ static void a_failed_lookup_allows_nothing(void **state)
     lookups_left = -1;
 }
 
-static void oversized_labels_are_not_kept_and_not_ignored(void **state)
+TEST(oversized_labels_are_not_kept_and_not_ignored)
 {
     dc_autojson json_t *pods = parse_objects(POD("open", "large", "", AT("10.1.0.8")));
     json_t *pod = json_array_get(pods, 0);
     const struct row row = {.ns = "team", .address = "10.1.0.8", .port = 80};
 
-    (void)state;
     load_cluster(NULL);
     assert_true(
         dc_json_put(dc_json_at(pod, "metadata.labels"), "a", json_sprintf("%9000d", 1)));
@@ -305,16 +297,15 @@ static bool restricts(const char *policy)
 #define LABELLED(ns) \
     META("NetworkPolicy", ns, "p") ", labels: {app.kubernetes.io/part-of: decant}}}"
 
-static void only_decants_own_policies_leave_the_checks_off(void **state)
+TEST(only_decants_own_policies_leave_the_checks_off)
 {
-    (void)state;
     assert_false(restricts(LABELLED("ours")));
     assert_false(restricts(LABELLED("volumes")));
     assert_true(restricts(LABELLED("team")));
     assert_true(restricts(POLICY("ours", "")));
 }
 
-static void allowed_peers_are_validated(void **state)
+TEST(allowed_peers_are_validated)
 {
     static const char *const wrong[] = {"minio",
                                         "minio.",
@@ -329,7 +320,6 @@ static void allowed_peers_are_validated(void **state)
     struct dc_opt_list list = {.item = {"minio.store", "fd00::/8", "10.0.0.1"}, .n = 3};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_allowed_peers_check(&list, &err), 0);
     for (size_t i = 0; i < DC_LEN(wrong); i++) {
         list.item[2] = wrong[i];
@@ -341,14 +331,7 @@ static void allowed_peers_are_validated(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(addresses_lead_to_the_policies_of_their_pods),
-        cmocka_unit_test(a_failed_lookup_allows_nothing),
-        cmocka_unit_test(oversized_labels_are_not_kept_and_not_ignored),
-        cmocka_unit_test(only_decants_own_policies_leave_the_checks_off),
-        cmocka_unit_test(allowed_peers_are_validated),
-    };
     dc_autojson json_t *all = records = json_object();
 
-    return all ? cmocka_run_group_tests(tests, NULL, NULL) : 1;
+    return all ? t_run_tests(NULL, NULL) : 1;
 }

@@ -3,18 +3,15 @@
  * test_network_policy.c - a pod in the namespace "team" connects to port 9000 of a pod in
  * "store".
  */
-#include <setjmp.h>
 #include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #include <stdio.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "kube/yaml_parse.h"
+#include "lib/test.h"
 #include "shared/network/network_policy.h"
 
 #define PORT 9000
@@ -172,9 +169,8 @@ static const struct {
      FROM_PODS(IS("role: backup")), OK},
 };
 
-static void policies_decide_as_documented(void **state)
+TEST(policies_decide_as_documented)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_policy_end from = describe_client(rows[i].team),
                                    to = describe_server(rows[i].store);
@@ -184,26 +180,24 @@ static void policies_decide_as_documented(void **state)
     }
 }
 
-static void selectors_match_only_pods(void **state)
+TEST(selectors_match_only_pods)
 {
     struct dc_cidr address;
     const struct dc_policy_end host = {.addresses = &address, .n_addresses = 1};
     struct dc_policy_end from = describe_client(
         TO("namespaceSelector: {}") TO("podSelector: {}") OUT("", "{ports: [{port: s3}]}"));
 
-    (void)state;
     assert_true(dc_cidr_parse("fd00::7", &address));
     assert_int_equal(judge(&from, &host), EGRESS);
     from = describe_client(TO("ipBlock: {cidr: 'fd00::/64'}"));
     assert_int_equal(judge(&from, &host), OK);
 }
 
-static void a_pod_with_known_labels_is_checked_in_one_direction(void **state)
+TEST(a_pod_with_known_labels_is_checked_in_one_direction)
 {
     struct dc_policy_end from = describe_client(OUT(IS("role: web"), ""));
     struct dc_policy_end to = describe_server(FROM("podSelector: {" IS("role: web") "}"));
 
-    (void)state;
     from.labels = parse("{role: web}");
     assert_false(dc_policies_allow_egress(&from, &to, PORT));
     assert_false(dc_policies_allow_ingress(&from, &to, PORT));
@@ -262,11 +256,10 @@ static bool some_labels_pass(struct dc_policy_end from, const struct dc_policy_e
     return false;
 }
 
-static void the_search_finds_labels_exactly_if_some_pass(void **state)
+TEST(the_search_finds_labels_exactly_if_some_pass)
 {
     unsigned allowed = 0;
 
-    (void)state;
     for (int run = 0; run < 1000; run++) {
         dc_autobuf struct dc_buf team = DC_BUF(2000), store = DC_BUF(2000);
 
@@ -293,12 +286,11 @@ static void the_search_finds_labels_exactly_if_some_pass(void **state)
 
 /* --- Limits --- */
 
-static void many_policies_are_decided_and_hard_ones_end(void **state)
+TEST(many_policies_are_decided_and_hard_ones_end)
 {
     struct dc_policy_end from = describe_client(""), to = describe_server("");
     json_t *policies = parse("[]");
 
-    (void)state;
     from.policies = policies;
     for (int i = 0; i < 500; i++)
         (void)json_array_extend(policies,
@@ -314,14 +306,7 @@ static void many_policies_are_decided_and_hard_ones_end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(policies_decide_as_documented),
-        cmocka_unit_test(selectors_match_only_pods),
-        cmocka_unit_test(a_pod_with_known_labels_is_checked_in_one_direction),
-        cmocka_unit_test(the_search_finds_labels_exactly_if_some_pass),
-        cmocka_unit_test(many_policies_are_decided_and_hard_ones_end),
-    };
     dc_autojson json_t *all = held = json_array();
 
-    return all ? cmocka_run_group_tests(tests, NULL, NULL) : 1;
+    return all ? t_run_tests(NULL, NULL) : 1;
 }

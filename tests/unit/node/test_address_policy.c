@@ -4,18 +4,13 @@
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "net/address_policy.h"
 #include "node/address_policy.h"
@@ -38,7 +33,7 @@ static bool allowed(const struct dc_source_spec *spec, const char *address)
     return ok;
 }
 
-static void local_and_metadata_addresses_are_denied_by_default(void **state)
+TEST(local_and_metadata_addresses_are_denied_by_default)
 {
     static const char *const refused[] = {"127.0.0.1",
                                           "127.9.9.9",
@@ -62,7 +57,6 @@ static void local_and_metadata_addresses_are_denied_by_default(void **state)
     struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_address_policy_init(&p, NULL, NULL, &err), 0);
     dc_address_policy_apply(&p, &spec);
     for (size_t i = 0; i < DC_LEN(refused); i++)
@@ -75,7 +69,7 @@ static void local_and_metadata_addresses_are_denied_by_default(void **state)
 }
 
 /* Each address is tried plain and IPv4-mapped. */
-static void addresses_of_own_interfaces_are_denied(void **state)
+TEST(addresses_of_own_interfaces_are_denied)
 {
     struct dc_source_spec spec = {0};
     char text[INET6_ADDRSTRLEN], mapped[INET6_ADDRSTRLEN + 8];
@@ -84,7 +78,6 @@ static void addresses_of_own_interfaces_are_denied(void **state)
     struct ifaddrs *all;
     unsigned seen = 0;
 
-    (void)state;
     assert_int_equal(dc_address_policy_init(&p, NULL, NULL, &err), 0);
     dc_address_policy_apply(&p, &spec);
     assert_int_equal(getifaddrs(&all), 0);
@@ -123,7 +116,51 @@ static bool enter_network(void)
     return ok;
 }
 
-static void address_of_the_pods_node_is_denied(void **state)
+TEST(configured_lists_extend_the_default)
+{
+    static const char *const allow[] = {"127.0.0.0/8", "10.1.2.3", NULL};
+    static const char *const deny[] = {"10.0.0.0/8", NULL};
+    struct dc_source_spec spec = {0};
+    struct dc_address_policy p = {0};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_address_policy_init(&p, allow, deny, &err), 0);
+    dc_address_policy_apply(&p, &spec);
+    assert_true(allowed(&spec, "127.0.0.1"));
+    assert_false(allowed(&spec, "::1"));
+    /* The defaults apply in addition to the deny list. */
+    assert_false(allowed(&spec, "169.254.169.254"));
+    assert_false(allowed(&spec, "10.0.0.1"));
+    assert_true(allowed(&spec, "10.1.2.3"));
+    assert_true(allowed(&spec, "192.168.0.1"));
+    dc_address_policy_done(&p);
+}
+
+TEST(invalid_lists_are_refused)
+{
+    static const char *const wrong[] = {"10.0.0.0/33", NULL};
+    const char *many[DC_ADDRESSES_MAX + 1];
+    struct dc_address_policy p = {0};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_address_policy_init(&p, wrong, NULL, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "allow"));
+    assert_non_null(strstr(err.msg, "10.0.0.0/33"));
+    dc_err_clear(&err);
+    assert_int_equal(dc_address_policy_init(&p, NULL, wrong, &err), -1);
+    assert_non_null(strstr(err.msg, "deny"));
+    dc_err_clear(&err);
+    for (size_t i = 0; i < DC_ADDRESSES_MAX; i++)
+        many[i] = "10.0.0.0/8";
+    many[DC_ADDRESSES_MAX] = NULL;
+    assert_int_equal(dc_address_policy_init(&p, NULL, many, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_null(p.deny);
+}
+
+/* This test comes last, because it stays in its network namespace. */
+TEST(address_of_the_pods_node_is_denied)
 {
     static const char *const node[] = {"198.51.100.7", NULL}, *const own[] = {"192.0.2.2",
                                                                               NULL};
@@ -133,7 +170,6 @@ static void address_of_the_pods_node_is_denied(void **state)
     struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
-    (void)state;
     if (!enter_network())
         skip_without("a network namespace");
     dc_address_policy_deny_node(node, deny, denied);
@@ -157,63 +193,4 @@ static void address_of_the_pods_node_is_denied(void **state)
     assert_false(allowed(&spec, "192.0.2.2"));
     assert_true(allowed(&spec, "192.0.2.1"));
     dc_address_policy_done(&p);
-}
-
-static void configured_lists_extend_the_default(void **state)
-{
-    static const char *const allow[] = {"127.0.0.0/8", "10.1.2.3", NULL};
-    static const char *const deny[] = {"10.0.0.0/8", NULL};
-    struct dc_source_spec spec = {0};
-    struct dc_address_policy p = {0};
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(dc_address_policy_init(&p, allow, deny, &err), 0);
-    dc_address_policy_apply(&p, &spec);
-    assert_true(allowed(&spec, "127.0.0.1"));
-    assert_false(allowed(&spec, "::1"));
-    /* The defaults apply in addition to the deny list. */
-    assert_false(allowed(&spec, "169.254.169.254"));
-    assert_false(allowed(&spec, "10.0.0.1"));
-    assert_true(allowed(&spec, "10.1.2.3"));
-    assert_true(allowed(&spec, "192.168.0.1"));
-    dc_address_policy_done(&p);
-}
-
-static void invalid_lists_are_refused(void **state)
-{
-    static const char *const wrong[] = {"10.0.0.0/33", NULL};
-    const char *many[DC_ADDRESSES_MAX + 1];
-    struct dc_address_policy p = {0};
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(dc_address_policy_init(&p, wrong, NULL, &err), -1);
-    assert_int_equal(err.kind, DC_BAD_INPUT);
-    assert_non_null(strstr(err.msg, "allow"));
-    assert_non_null(strstr(err.msg, "10.0.0.0/33"));
-    dc_err_clear(&err);
-    assert_int_equal(dc_address_policy_init(&p, NULL, wrong, &err), -1);
-    assert_non_null(strstr(err.msg, "deny"));
-    dc_err_clear(&err);
-    for (size_t i = 0; i < DC_ADDRESSES_MAX; i++)
-        many[i] = "10.0.0.0/8";
-    many[DC_ADDRESSES_MAX] = NULL;
-    assert_int_equal(dc_address_policy_init(&p, NULL, many, &err), -1);
-    assert_int_equal(err.kind, DC_BAD_INPUT);
-    assert_null(p.deny);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(local_and_metadata_addresses_are_denied_by_default),
-        cmocka_unit_test(addresses_of_own_interfaces_are_denied),
-        cmocka_unit_test(configured_lists_extend_the_default),
-        cmocka_unit_test(invalid_lists_are_refused),
-        cmocka_unit_test(
-            /* Last, because it stays in its network namespace. */
-            address_of_the_pods_node_is_denied),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "node/volume.h"
 
 #define IMAGE_BYTES (3u << 20)
@@ -39,7 +40,7 @@ static struct t_server *serve(struct t_reply *reply)
     return t_server_start(reply, 1);
 }
 
-static void filesystem_volume_is_populated(void **state)
+TEST(filesystem_volume_is_populated)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -48,7 +49,6 @@ static void filesystem_volume_is_populated(void **state)
     struct stat st;
     char digest[DC_DIGEST_TEXT];
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
@@ -79,7 +79,7 @@ static void filesystem_volume_is_populated(void **state)
     t_server_stop(web);
 }
 
-static void block_volume_is_populated(void **state)
+TEST(block_volume_is_populated)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -87,7 +87,6 @@ static void block_volume_is_populated(void **state)
     struct fill_request r;
     struct t_device device;
 
-    (void)state;
     if (!t_device_open(&device, 8 << 20, 512))
         skip_without("a loop device");
     agent_setup(&f);
@@ -102,7 +101,7 @@ static void block_volume_is_populated(void **state)
     t_server_stop(web);
 }
 
-static void cancelled_fill_frees_its_volume_quickly(void **state)
+TEST(cancelled_fill_frees_its_volume_quickly)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -111,7 +110,6 @@ static void cancelled_fill_frees_its_volume_quickly(void **state)
     struct dc_err err = {0}, fenced = {0};
     uint64_t since;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 2, false, t_server_url(web, "/disk.raw"));
@@ -137,7 +135,7 @@ static void cancelled_fill_frees_its_volume_quickly(void **state)
     t_server_stop(web);
 }
 
-static void newer_generation_takes_over_but_another_fill_is_refused(void **state)
+TEST(newer_generation_takes_over_but_another_fill_is_refused)
 {
     struct t_reply stuck = {.stall = true, .stall_after = 1 << 20}, good = {0};
     struct t_server *slow = serve(&stuck), *web = serve(&good);
@@ -145,7 +143,6 @@ static void newer_generation_takes_over_but_another_fill_is_refused(void **state
     struct fill_request r;
     struct dc_err exists = {0}, fenced = {0};
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(slow, "/disk.raw"));
@@ -167,7 +164,7 @@ static void newer_generation_takes_over_but_another_fill_is_refused(void **state
     t_server_stop(web);
 }
 
-static void fill_ends_only_after_unstaging_succeeds(void **state)
+TEST(fill_ends_only_after_unstaging_succeeds)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -175,7 +172,6 @@ static void fill_ends_only_after_unstaging_succeeds(void **state)
     struct fill_request r;
     struct dc_job_status v = {0};
 
-    (void)state;
     agent_setup(&f);
     f.plugin.fail_unstage = 2;
     agent_start(&f);
@@ -197,14 +193,13 @@ static void fill_ends_only_after_unstaging_succeeds(void **state)
     t_server_stop(web);
 }
 
-static void failed_attach_fails_the_fill(void **state)
+TEST(failed_attach_fails_the_fill)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     f.plugin.fail_stage = 1;
     agent_start(&f);
@@ -218,7 +213,7 @@ static void failed_attach_fails_the_fill(void **state)
     t_server_stop(web);
 }
 
-static void oversized_image_fails_permanently(void **state)
+TEST(oversized_image_fails_permanently)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -226,7 +221,6 @@ static void oversized_image_fails_permanently(void **state)
     struct fill_request r;
     struct t_device device;
 
-    (void)state;
     if (!t_device_open(&device, 2 << 20, 512))
         skip_without("a loop device");
     agent_setup(&f);
@@ -244,13 +238,38 @@ static void oversized_image_fails_permanently(void **state)
     t_server_stop(web);
 }
 
+/* A Filesystem PVC must be larger than the image, and the error says by how much. */
+TEST(oversized_image_reports_the_required_pvc_size)
+{
+    struct t_reply reply = {.body = image, .len = IMAGE_BYTES, .more_length = (size_t)1 << 50};
+    struct t_server *web = t_server_start(&reply, 1);
+    struct agent_fixture f;
+    struct fill_request r;
+    char needed[64];
+
+    agent_setup(&f);
+    agent_start(&f);
+    fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
+    r.volume.capacity_bytes = 0;
+    begin_fill(&f, &r);
+    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
+    assert_string_equal(end->error->reason, "VolumeTooSmall");
+    uint64_t bytes =
+        dc_image_get_required_pvc_size(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
+    snprintf(needed, sizeof needed, "at least %llu bytes", (unsigned long long)bytes);
+    assert_non_null(strstr(end->error->message, needed));
+    assert_int_equal(end->durable_bytes, 0);
+    free_status(end);
+    agent_teardown(&f);
+    t_server_stop(web);
+}
+
 /* What a driver refuses is tried again, as kubelet does, also after a restart of the agent. */
-static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
+TEST(refusal_by_the_driver_is_retryable_across_restarts)
 {
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     f.plugin.fail_stage = 1;
@@ -271,34 +290,7 @@ static void refusal_by_the_driver_is_retryable_across_restarts(void **state)
     agent_teardown(&f);
 }
 
-/* A Filesystem PVC must be larger than the image, and the error says by how much. */
-static void oversized_image_reports_the_required_pvc_size(void **state)
-{
-    struct t_reply reply = {.body = image, .len = IMAGE_BYTES, .more_length = (size_t)1 << 50};
-    struct t_server *web = t_server_start(&reply, 1);
-    struct agent_fixture f;
-    struct fill_request r;
-    char needed[64];
-
-    (void)state;
-    agent_setup(&f);
-    agent_start(&f);
-    fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
-    r.volume.capacity_bytes = 0;
-    begin_fill(&f, &r);
-    Decant__V1alpha1__FillStatus *end = await_end(&f, "fill-1");
-    assert_string_equal(end->error->reason, "VolumeTooSmall");
-    uint64_t bytes =
-        dc_image_get_required_pvc_size(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
-    snprintf(needed, sizeof needed, "at least %llu bytes", (unsigned long long)bytes);
-    assert_non_null(strstr(end->error->message, needed));
-    assert_int_equal(end->durable_bytes, 0);
-    free_status(end);
-    agent_teardown(&f);
-    t_server_stop(web);
-}
-
-static void agent_stops_promptly_during_a_fill(void **state)
+TEST(agent_stops_promptly_during_a_fill)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -307,7 +299,6 @@ static void agent_stops_promptly_during_a_fill(void **state)
     char progress[128];
     uint64_t since;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
@@ -323,7 +314,7 @@ static void agent_stops_promptly_during_a_fill(void **state)
     t_server_stop(web);
 }
 
-static void volume_left_by_a_crash_is_detached_before_the_next_fill(void **state)
+TEST(volume_left_by_a_crash_is_detached_before_the_next_fill)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
@@ -340,7 +331,6 @@ static void volume_left_by_a_crash_is_detached_before_the_next_fill(void **state
         .attach_progress = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     int lock;
 
-    (void)state;
     agent_setup(&f);
     volume.pv_name = "pv-1";
     assert_int_equal(dc_csi_paths(f.kubelet, &volume, "fill-1", &record.paths, &err), 0);
@@ -361,7 +351,7 @@ static void volume_left_by_a_crash_is_detached_before_the_next_fill(void **state
     t_server_stop(web);
 }
 
-static void probe_describes_or_refuses_a_source(void **state)
+TEST(probe_describes_or_refuses_a_source)
 {
     static const char qed[] = "QED";
     struct t_reply raw = {0}, other = {.body = qed, .len = sizeof qed};
@@ -387,7 +377,6 @@ static void probe_describes_or_refuses_a_source(void **state)
     };
     struct agent_fixture f;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -421,12 +410,11 @@ static void probe_describes_or_refuses_a_source(void **state)
     t_server_stop(gone);
 }
 
-static void invalid_requests_are_refused(void **state)
+TEST(invalid_requests_are_refused)
 {
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     for (int i = 0; i < 8; i++) {
@@ -469,20 +457,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(filesystem_volume_is_populated),
-        cmocka_unit_test(block_volume_is_populated),
-        cmocka_unit_test(cancelled_fill_frees_its_volume_quickly),
-        cmocka_unit_test(newer_generation_takes_over_but_another_fill_is_refused),
-        cmocka_unit_test(fill_ends_only_after_unstaging_succeeds),
-        cmocka_unit_test(failed_attach_fails_the_fill),
-        cmocka_unit_test(oversized_image_fails_permanently),
-        cmocka_unit_test(oversized_image_reports_the_required_pvc_size),
-        cmocka_unit_test(refusal_by_the_driver_is_retryable_across_restarts),
-        cmocka_unit_test(agent_stops_promptly_during_a_fill),
-        cmocka_unit_test(volume_left_by_a_crash_is_detached_before_the_next_fill),
-        cmocka_unit_test(probe_describes_or_refuses_a_source),
-        cmocka_unit_test(invalid_requests_are_refused),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

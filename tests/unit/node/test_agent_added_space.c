@@ -8,6 +8,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "local_fixture.h"
 
 #define SOURCE (16 * DC_MIB)
@@ -23,7 +24,7 @@ static struct fill_request *ask_added_space(struct local *l, bool block,
     return r;
 }
 
-static void only_certain_space_is_overwritten(void **state)
+TEST(only_certain_space_is_overwritten)
 {
     static const struct {
         const char *name;
@@ -47,7 +48,6 @@ static void only_certain_space_is_overwritten(void **state)
     struct t_device device;
     struct local l;
 
-    (void)state;
     assert_non_null(content);
     if (!t_device_open(&device, DEVICE, 512)) {
         free(dc_steal(content));
@@ -76,12 +76,11 @@ static void only_certain_space_is_overwritten(void **state)
     t_device_close(&device);
 }
 
-static void a_file_system_is_refused(void **state)
+TEST(a_file_system_is_refused)
 {
     Decant__V1alpha1__AddedSpace space = DECANT__V1ALPHA1__ADDED_SPACE__INIT;
     struct local l;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
     refused(&l, ask_added_space(&l, false, &space), DC_BAD_INPUT, "expected a BLOCK volume");
@@ -90,11 +89,8 @@ static void a_file_system_is_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_certain_space_is_overwritten),
-                                       cmocka_unit_test(a_file_system_is_refused)};
-
     dc_rpc_init();
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = t_run_tests(NULL, NULL);
 
     dc_rpc_exit();
     return failed;

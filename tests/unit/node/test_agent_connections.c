@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "net/connection_checks.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
@@ -183,20 +184,6 @@ static void check_every_way_to_a_server(enum dc_sandboxing mode)
     t_server_stop(denied);
 }
 
-static void a_sandboxed_job_reaches_no_denied_server(void **state)
-{
-    (void)state;
-    check_every_way_to_a_server(DC_SANDBOXING_AUTO);
-}
-
-static void nor_does_a_job_in_the_agents_process(void **state)
-{
-    (void)state;
-    check_every_way_to_a_server(DC_SANDBOXING_OFF);
-}
-
-/* --- An outage of the controller --- */
-
 static void *answer_once(void *verdict)
 {
     struct dc_connection_question question = {0};
@@ -221,14 +208,13 @@ static void get_verdict(const struct dc_connection_question *question,
     dc_connection_watch_end();
 }
 
-static void only_external_addresses_stay_allowed_without_an_answer(void **state)
+TEST(only_external_addresses_stay_allowed_without_an_answer)
 {
     const struct dc_connection_question pod = {"outage", "", "10.1.0.5", 80},
                                         external = {"outage", "", "203.0.113.9", 80},
                                         unknown = {"outage", "", "203.0.113.10", 80};
     struct dc_err err = {0};
 
-    (void)state;
     get_verdict(&external, DC_CONNECTION_EXTERNAL);
     get_verdict(&pod, DC_CONNECTION_ALLOWED);
     for (const uint64_t end_ms = dc_clock_ms() + 60000; dc_connection_check(&pod, &err) == 0;) {
@@ -242,18 +228,24 @@ static void only_external_addresses_stay_allowed_without_an_answer(void **state)
     assert_int_equal(err.kind, DC_REMOTE);
 }
 
+TEST(a_sandboxed_job_reaches_no_denied_server)
+{
+    check_every_way_to_a_server(DC_SANDBOXING_AUTO);
+}
+
+TEST(nor_does_a_job_in_the_agents_process)
+{
+    check_every_way_to_a_server(DC_SANDBOXING_OFF);
+}
+
+/* --- An outage of the controller --- */
+
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_external_addresses_stay_allowed_without_an_answer),
-        cmocka_unit_test(a_sandboxed_job_reaches_no_denied_server),
-        cmocka_unit_test(nor_does_a_job_in_the_agents_process),
-    };
-
     dc_sandboxed_main(argc, argv, dc_agent_tasks);
     memset(image, 0xa5, sizeof image);
     dc_rpc_init();
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

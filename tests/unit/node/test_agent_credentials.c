@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/err.h"
+#include "lib/test.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 #include "sandbox/sandbox.h"
@@ -99,15 +100,13 @@ static void renew(const char *scheme, enum dc_sandboxing mode)
     resume_teardown(&l.w);
 }
 
-static void s3_keys_are_renewed(void **state)
+TEST(s3_keys_are_renewed)
 {
-    (void)state;
     renew("s3", DC_SANDBOXING_OFF);
 }
 
-static void bearer_token_is_renewed(void **state)
+TEST(bearer_token_is_renewed)
 {
-    (void)state;
     renew("gs", DC_SANDBOXING_OFF);
 }
 
@@ -124,9 +123,8 @@ static enum dc_sandboxing find_strictest_mode(void)
                : DC_SANDBOXING_AUTO;
 }
 
-static void credentials_are_renewed_in_a_sandbox(void **state)
+TEST(credentials_are_renewed_in_a_sandbox)
 {
-    (void)state;
     renew("s3", find_strictest_mode());
 }
 
@@ -145,9 +143,8 @@ static void expect_refusal(int64_t seconds, const char *reason, bool retryable)
     resume_teardown(&l.w);
 }
 
-static void only_expired_credentials_are_retried(void **state)
+TEST(only_expired_credentials_are_retried)
 {
-    (void)state;
     expect_refusal(-1, dc_err_reason(DC_UNAVAILABLE), true);
     expect_refusal(3600, dc_err_reason(DC_DENIED), false);
 }
@@ -261,9 +258,8 @@ static void renew_folders(enum dc_sandboxing mode)
     resume_teardown(&l.w);
 }
 
-static void credentials_of_each_directory_are_renewed(void **state)
+TEST(credentials_of_each_directory_are_renewed)
 {
-    (void)state;
     renew_folders(DC_SANDBOXING_OFF);
     renew_folders(find_strictest_mode());
 }
@@ -283,11 +279,10 @@ static void expect_folder_refusal(size_t answers, int64_t seconds, enum dc_err_k
     resume_teardown(&l.w);
 }
 
-static void only_a_directory_with_expired_credentials_is_retried(void **state)
+TEST(only_a_directory_with_expired_credentials_is_retried)
 {
     enum { OWN_LISTING = 1, PUBLIC_FILE = 4, OWN_FILE = 7 };
 
-    (void)state;
     expect_folder_refusal(OWN_LISTING, -1, DC_UNAVAILABLE);
     expect_folder_refusal(OWN_FILE, -1, DC_UNAVAILABLE);
     expect_folder_refusal(OWN_FILE, 3600, DC_DENIED);
@@ -296,20 +291,11 @@ static void only_a_directory_with_expired_credentials_is_retried(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(s3_keys_are_renewed),
-        cmocka_unit_test(bearer_token_is_renewed),
-        cmocka_unit_test(credentials_are_renewed_in_a_sandbox),
-        cmocka_unit_test(only_expired_credentials_are_retried),
-        cmocka_unit_test(credentials_of_each_directory_are_renewed),
-        cmocka_unit_test(only_a_directory_with_expired_credentials_is_retried),
-    };
-
     dc_sandboxed_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

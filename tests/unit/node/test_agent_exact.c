@@ -14,6 +14,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "node/clone/tree_scan.h"
 
 static char data[300000];
@@ -54,11 +55,10 @@ static void expect_change(struct dc_tree_summary *last, enum dc_tree_aspect aspe
     *last = current;
 }
 
-static void summary_notices_each_change(void **state)
+TEST(summary_notices_each_change)
 {
     struct local l;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
     create_tree(l.volume);
@@ -87,12 +87,11 @@ static void summary_notices_each_change(void **state)
 }
 
 /* Released versions have stored such checksums on cached volumes. */
-static void content_checksum_is_stable(void **state)
+TEST(content_checksum_is_stable)
 {
     char sum[DC_CONTENT_SUM_TEXT];
     struct local l;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
     create_tree(l.volume);
@@ -173,7 +172,7 @@ static void copy_tree(const struct copy_case *c, bool is_remote)
     down(&from);
 }
 
-static void exact_copy_checks_space_and_links(void **state)
+TEST(exact_copy_checks_space_and_links)
 {
     static const struct copy_case cases[] = {
         {.name = "the files fit into a smaller volume", .capacity = 400000, .shrinks = true},
@@ -198,7 +197,6 @@ static void exact_copy_checks_space_and_links(void **state)
          .reason = "Unsupported"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         copy_tree(&cases[i], false);
@@ -222,9 +220,5 @@ static int group_teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(summary_notices_each_change),
-                                       cmocka_unit_test(content_checksum_is_stable),
-                                       cmocka_unit_test(exact_copy_checks_space_and_links)};
-
-    return cmocka_run_group_tests(tests, group_setup, group_teardown);
+    return t_run_tests(group_setup, group_teardown);
 }

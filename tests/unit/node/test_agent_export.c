@@ -12,6 +12,7 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define ID "export-1"
@@ -156,13 +157,12 @@ static enum dc_err_kind read_at(struct agent_fixture *f, const char *token, cons
 
 /* --- Tests --- */
 
-static void export_is_served_only_with_its_token(void **state)
+TEST(export_is_served_only_with_its_token)
 {
     Decant__V1alpha1__ReadExportResponse *got;
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -187,12 +187,11 @@ static void export_is_served_only_with_its_token(void **state)
 }
 
 /* An empty token would admit everybody who sends none. */
-static void export_without_a_token_is_not_public(void **state)
+TEST(export_without_a_token_is_not_public)
 {
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -204,6 +203,27 @@ static void export_without_a_token_is_not_public(void **state)
     r.serve.token_digest = text("");
     r.msg.generation = 2;
     expect_refusal(&f, &r, DC_BAD_INPUT);
+    agent_teardown(&f);
+}
+
+TEST(a_download_pauses_when_its_lease_ends)
+{
+    struct agent_fixture f;
+    struct request r;
+
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    prepare_serve(&r);
+    r.serve.lease_ms = 1;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    for (uint64_t until = dc_clock_ms() + 60000;
+         read_at(&f, "secret", "raw", 0, NULL) != DC_UNAVAILABLE;)
+        assert_true(dc_clock_ms() < until);
+    r.serve.lease_ms = 3600000;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    assert_int_equal(read_at(&f, "secret", "raw", 0, NULL), DC_OK);
+    stop_export(&f, 1);
     agent_teardown(&f);
 }
 
@@ -224,13 +244,12 @@ static enum dc_err_kind read_at_end(struct agent_fixture *f)
     return kind;
 }
 
-static void modified_disk_ends_the_export(void **state)
+TEST(modified_disk_ends_the_export)
 {
     struct agent_fixture f;
     struct request r;
     char disk[600];
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -248,12 +267,11 @@ static void modified_disk_ends_the_export(void **state)
     agent_teardown(&f);
 }
 
-static void stopping_the_agent_detaches_its_exports(void **state)
+TEST(stopping_the_agent_detaches_its_exports)
 {
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -263,28 +281,6 @@ static void stopping_the_agent_detaches_its_exports(void **state)
     assert_int_equal(f.plugin.staged, 0);
     agent_start(&f);
     free_export(await_export(&f, &r, PHASE(SERVING))); /* the same generation resumes */
-    stop_export(&f, 1);
-    agent_teardown(&f);
-}
-
-static void a_download_pauses_when_its_lease_ends(void **state)
-{
-    struct agent_fixture f;
-    struct request r;
-
-    (void)state;
-    agent_setup(&f);
-    make_disk(&f);
-    agent_start(&f);
-    prepare_serve(&r);
-    r.serve.lease_ms = 1;
-    free_export(await_export(&f, &r, PHASE(SERVING)));
-    for (uint64_t until = dc_clock_ms() + 60000;
-         read_at(&f, "secret", "raw", 0, NULL) != DC_UNAVAILABLE;)
-        assert_true(dc_clock_ms() < until);
-    r.serve.lease_ms = 3600000;
-    free_export(await_export(&f, &r, PHASE(SERVING)));
-    assert_int_equal(read_at(&f, "secret", "raw", 0, NULL), DC_OK);
     stop_export(&f, 1);
     agent_teardown(&f);
 }
@@ -311,11 +307,10 @@ static void check_served(struct agent_fixture *f)
     expect_refusal(f, &r, DC_FENCED);
 }
 
-static void agent_serves_an_export(void **state)
+TEST(agent_serves_an_export)
 {
     struct agent_fixture f;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -325,7 +320,7 @@ static void agent_serves_an_export(void **state)
 }
 
 /* Without its field 2, this request would be valid, and would serve the volume to a clone. */
-static void an_export_request_of_version_0_1_is_refused(void **state)
+TEST(an_export_request_of_version_0_1_is_refused)
 {
     Decant__V1alpha1__VolumeSource source = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
     static const uint8_t lend[] = {0x12, 3, 0x0a, 1, '1'}; /* export {version: "1"} */
@@ -333,7 +328,6 @@ static void an_export_request_of_version_0_1_is_refused(void **state)
     struct fill_request r;
     struct dc_err err = {0};
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, ID, 1, false, "");
@@ -349,7 +343,7 @@ static void an_export_request_of_version_0_1_is_refused(void **state)
     agent_teardown(&f);
 }
 
-static void calls_of_old_controllers_are_unimplemented(void **state)
+TEST(calls_of_old_controllers_are_unimplemented)
 {
     static const char *const names[] = {"RemoveObjects", "RemoveBackup", "AdoptBackups"};
     Decant__V1alpha1__ListFillsRequest request = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
@@ -358,7 +352,6 @@ static void calls_of_old_controllers_are_unimplemented(void **state)
                                         .output = request.base.descriptor};
     struct agent_fixture f;
 
-    (void)state;
     service.n_methods = 1;
     service.methods = &method;
     service.method_indices_by_name = &(unsigned){0};
@@ -377,13 +370,12 @@ static void calls_of_old_controllers_are_unimplemented(void **state)
     agent_teardown(&f);
 }
 
-static void worker_serves_an_export_of_its_volume(void **state)
+TEST(worker_serves_an_export_of_its_volume)
 {
     struct agent_fixture f;
     struct request r;
     char volume[128], disk[160];
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     snprintf(volume, sizeof volume, "%s/volume", f.dir);
@@ -437,42 +429,13 @@ static void await_end_of_reading(struct agent_fixture *f, struct request *r)
     }
 }
 
-/* The first attempt is replaced while it waits. A premature confirmation does not count. */
-static void a_push_is_published_only_after_its_confirmation(void **state)
-{
-    struct t_server *store = start_store();
-    struct agent_fixture f;
-    struct dc_err err = {0};
-    struct request r;
-
-    (void)state;
-    agent_setup(&f);
-    make_disk(&f);
-    prepare_push(&r, store);
-    r.push.needs_confirmation = true;
-    agent_start(&f);
-    await_end_of_reading(&f, &r);
-    r.msg.generation = 2;
-    r.push.is_confirmed = true;
-    free_export(call_export(&f, &r, &err));
-    r.push.is_confirmed = false;
-    await_end_of_reading(&f, &r);
-    assert_false(is_published(store));
-    r.push.is_confirmed = true;
-    free_export(await_export(&f, &r, PHASE(SUCCEEDED)));
-    assert_true(is_published(store));
-    agent_teardown(&f);
-    t_server_stop(store);
-}
-
 /* The next agent reports it too, from the log. */
-static void a_push_reports_its_result(void **state)
+TEST(a_push_reports_its_result)
 {
     struct t_server *store = start_store();
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     prepare_push(&r, store);
@@ -488,6 +451,33 @@ static void a_push_reports_its_result(void **state)
         agent_stop(&f);
     }
     assert_int_equal(f.plugin.stages, 1);
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
+/* The first attempt is replaced while it waits. A premature confirmation does not count. */
+TEST(a_push_is_published_only_after_its_confirmation)
+{
+    struct t_server *store = start_store();
+    struct agent_fixture f;
+    struct dc_err err = {0};
+    struct request r;
+
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    r.push.needs_confirmation = true;
+    agent_start(&f);
+    await_end_of_reading(&f, &r);
+    r.msg.generation = 2;
+    r.push.is_confirmed = true;
+    free_export(call_export(&f, &r, &err));
+    r.push.is_confirmed = false;
+    await_end_of_reading(&f, &r);
+    assert_false(is_published(store));
+    r.push.is_confirmed = true;
+    free_export(await_export(&f, &r, PHASE(SUCCEEDED)));
+    assert_true(is_published(store));
     agent_teardown(&f);
     t_server_stop(store);
 }
@@ -530,21 +520,19 @@ static void push_within_share(bool in_process)
     t_server_stop(store);
 }
 
-static void a_push_has_a_share_of_the_bandwidth(void **state)
+TEST(a_push_has_a_share_of_the_bandwidth)
 {
-    (void)state;
     push_within_share(false);
     push_within_share(true);
 }
 
-static void a_queued_push_says_so_and_attaches_nothing(void **state)
+TEST(a_queued_push_says_so_and_attaches_nothing)
 {
     const struct t_reply silence = {.hold_after = 1};
     struct t_server *store = t_server_start(&silence, 1);
     struct agent_fixture f;
     struct request r, second;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     prepare_push(&r, store);
@@ -571,14 +559,13 @@ static void a_queued_push_says_so_and_attaches_nothing(void **state)
     t_server_stop(store);
 }
 
-static void a_refused_push_has_the_fields_of_its_error(void **state)
+TEST(a_refused_push_has_the_fields_of_its_error)
 {
     const struct t_reply denied = {.status = 403, .headers = "Connection: close\r\n"};
     struct t_server *store = t_server_start(&denied, 1);
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     prepare_push(&r, store);
@@ -598,7 +585,7 @@ static void a_refused_push_has_the_fields_of_its_error(void **state)
 }
 
 /* In the log of version 0.1 a push without "image" was of a tree, and an error has only its sentence. */
-static void the_released_log_is_read(void **state)
+TEST(the_released_log_is_read)
 {
     static const char log[] =
         "{\"fill\":\"" ID
@@ -613,7 +600,6 @@ static void the_released_log_is_read(void **state)
     struct request r;
     char path[128];
 
-    (void)state;
     agent_setup(&f);
     snprintf(path, sizeof path, "%s/fills.log", f.state);
     (void)mkdir(f.state, 0700);
@@ -634,7 +620,7 @@ static void the_released_log_is_read(void **state)
     t_server_stop(store);
 }
 
-static void invalid_requests_are_refused(void **state)
+TEST(invalid_requests_are_refused)
 {
     Decant__V1alpha1__RegistrySource image = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
     Decant__V1alpha1__ChainExport chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT;
@@ -642,7 +628,6 @@ static void invalid_requests_are_refused(void **state)
     struct agent_fixture f;
     struct request r;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     prepare_serve(&r);
@@ -672,27 +657,8 @@ static void invalid_requests_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(export_is_served_only_with_its_token),
-        cmocka_unit_test(export_without_a_token_is_not_public),
-        cmocka_unit_test(a_download_pauses_when_its_lease_ends),
-        cmocka_unit_test(modified_disk_ends_the_export),
-        cmocka_unit_test(stopping_the_agent_detaches_its_exports),
-        cmocka_unit_test(agent_serves_an_export),
-        cmocka_unit_test(an_export_request_of_version_0_1_is_refused),
-        cmocka_unit_test(calls_of_old_controllers_are_unimplemented),
-        cmocka_unit_test(worker_serves_an_export_of_its_volume),
-        cmocka_unit_test(a_push_reports_its_result),
-        cmocka_unit_test(a_push_is_published_only_after_its_confirmation),
-        cmocka_unit_test(a_push_has_a_share_of_the_bandwidth),
-        cmocka_unit_test(a_queued_push_says_so_and_attaches_nothing),
-        cmocka_unit_test(a_refused_push_has_the_fields_of_its_error),
-        cmocka_unit_test(the_released_log_is_read),
-        cmocka_unit_test(invalid_requests_are_refused),
-    };
-
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -16,6 +16,7 @@
 #include "decant/log.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define SECRET      "hush-hush"
@@ -72,7 +73,7 @@ static void note_done(void *arg, const struct dc_err *err)
  * Cleanup after a crash waits for the driver. Meanwhile the agent serves requests, and the fill
  * waits.
  */
-static void cleanup_after_a_restart_waits_for_the_driver(void **state)
+TEST(cleanup_after_a_restart_waits_for_the_driver)
 {
     struct dc_csi_volume volume = {
         .driver = "fake.example", .volume_id = "vol-1", .pv_name = "pv-1"};
@@ -90,7 +91,6 @@ static void cleanup_after_a_restart_waits_for_the_driver(void **state)
     struct dc_err err = {0};
     int lock;
 
-    (void)state;
     agent_setup(&f);
     assert_int_equal(dc_csi_paths(f.kubelet, &volume, "fill-1", &record.paths, &err), 0);
     assert_int_equal(dc_journal_open(f.state, &lock, &err), 0);
@@ -113,7 +113,7 @@ static void cleanup_after_a_restart_waits_for_the_driver(void **state)
 }
 
 /* A driver that never comes does not keep the agent from stopping; its record stays. */
-static void agent_stops_without_its_driver(void **state)
+TEST(agent_stops_without_its_driver)
 {
     struct dc_journal_record record = {
         .fill_id = "fill-1",
@@ -127,7 +127,6 @@ static void agent_stops_without_its_driver(void **state)
     struct dc_err err = {0};
     int lock;
 
-    (void)state;
     agent_setup(&f);
     assert_int_equal(dc_journal_open(f.state, &lock, &err), 0);
     close(lock);
@@ -144,14 +143,13 @@ static void agent_stops_without_its_driver(void **state)
 }
 
 /* With a hanging driver, stopping fails within its timeout, and can be repeated. */
-static void stop_times_out_with_a_hanging_driver(void **state)
+TEST(stop_times_out_with_a_hanging_driver)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     f.stop_ms = 200;
     f.plugin.hang_stage = true;
@@ -175,7 +173,7 @@ static void stop_times_out_with_a_hanging_driver(void **state)
 }
 
 /* A probe of a hanging source ends when its caller leaves or the agent stops. */
-static void probes_are_given_up(void **state)
+TEST(probes_are_given_up)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct t_reply reply = {.stall = true};
@@ -189,7 +187,6 @@ static void probes_are_given_up(void **state)
     const struct dc_rpc_events events = {
         .message = ignore_message, .done = note_done, .arg = &done};
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "x", 1, true, t_server_url(web, "/disk.raw"));
@@ -215,7 +212,7 @@ static void probes_are_given_up(void **state)
 }
 
 /* The source differs from the probed version, or from its checksum. */
-static void changed_source_or_wrong_checksum_fails_the_fill(void **state)
+TEST(changed_source_or_wrong_checksum_fails_the_fill)
 {
     static const char zeros[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -224,7 +221,6 @@ static void changed_source_or_wrong_checksum_fails_the_fill(void **state)
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/disk.raw"));
@@ -293,7 +289,7 @@ static void log_back(int old)
 }
 
 /* The log is at its most verbose level. */
-static void secrets_appear_in_no_journal_log_or_status(void **state)
+TEST(secrets_appear_in_no_journal_log_or_status)
 {
     Decant__V1alpha1__Volume__StageSecretsEntry entry, *entries = &entry;
     struct t_reply good = {0}, gone = {.status = 404};
@@ -302,7 +298,6 @@ static void secrets_appear_in_no_journal_log_or_status(void **state)
     struct fill_request r;
     char log[128], record[160], *header;
 
-    (void)state;
     agent_setup(&f);
     snprintf(log, sizeof log, "%s/log", f.dir);
     snprintf(record, sizeof record, "%s/fill-1.json", f.state);
@@ -351,13 +346,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cleanup_after_a_restart_waits_for_the_driver),
-        cmocka_unit_test(agent_stops_without_its_driver),
-        cmocka_unit_test(stop_times_out_with_a_hanging_driver),
-        cmocka_unit_test(probes_are_given_up),
-        cmocka_unit_test(changed_source_or_wrong_checksum_fails_the_fill),
-        cmocka_unit_test(secrets_appear_in_no_journal_log_or_status),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -15,6 +15,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "node/fill/work_directory.h"
 #include "rpc/rpc.h"
 
@@ -25,7 +26,7 @@
     "\"path\":\"" name "\"}"
 
 /* A new attempt also replaces the files that an earlier one has moved into place. */
-static void hub_files_are_fetched_at_the_probed_version(void **state)
+TEST(hub_files_are_fetched_at_the_probed_version)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "," HUB_FILE("b.bin") "]";
     static char url[] = "hf://o/n", token[] = "hf_x", commit[] = COMMIT, pattern[] = "*.bin",
@@ -39,7 +40,6 @@ static void hub_files_are_fetched_at_the_probed_version(void **state)
     struct local l;
     struct stat st;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
     snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
@@ -101,6 +101,76 @@ static void ask_for_hub(struct hub_fill *h, struct fill_request *r)
     r->http.url = url;
 }
 
+/* A hub lists a gated model for everybody, but only users with access may get its version. */
+TEST(gated_model_has_a_version_only_with_access)
+{
+    static const char tree[] =
+        "[" HUB_FILE("README") ",{\"type\":\"file\",\"size\":4,\"oid\":\"" COMMIT
+                               "\",\"path\":\"weights\"}," HUB_FILE("z") "]";
+    static const struct {
+        const char *name;
+        bool asks, in_folder, denies, lacks_ranges, denies_ranges;
+    } rows[] = {
+        {.name = "no version is requested", .denies = true},
+        {.name = "access is denied", .asks = true, .denies = true},
+        {.name = "access is denied to a model in a directory",
+         .asks = true,
+         .in_folder = true,
+         .denies = true},
+        {.name = "access is granted", .asks = true},
+        {.name = "the hub ignores ranges", .asks = true, .lacks_ranges = true},
+        {.name = "the hub denies only range requests", .asks = true, .denies_ranges = true},
+    };
+    static char name[] = "model";
+    struct local l;
+
+    up(&l, "", 0);
+    agent_start(&l.f);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+        Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT;
+        Decant__V1alpha1__Folder folder = DECANT__V1ALPHA1__FOLDER__INIT, *folders = &folder;
+        Decant__V1alpha1__Source outer = DECANT__V1ALPHA1__SOURCE__INIT;
+        ProtobufCMessage *msg = NULL;
+        struct dc_err err = {0};
+        struct hub_fill h;
+
+        print_message("%s\n", rows[i].name);
+        ask_for_hub(&h, ask(&l, "x", 1, false));
+        h.script[0] = (struct t_reply){.body = tree, .len = sizeof tree - 1};
+        h.script[1] = (struct t_reply){.status = rows[i].denies ? 403 : 0,
+                                       .body = "abcd",
+                                       .len = 4,
+                                       .ignore_range = rows[i].lacks_ranges};
+        h.script[2] = h.script[1];
+        if (rows[i].denies_ranges)
+            h.script[1].status = 403;
+        const bool falls_back = rows[i].asks && h.script[1].status == 403;
+        folder.name = name;
+        folder.source = &l.r.source;
+        all.folders = &folders;
+        all.n_folders = 1;
+        outer.files = &all;
+        req.source = rows[i].in_folder ? &outer : &l.r.source;
+        req.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+        req.asks_version = rows[i].asks;
+        assert_int_equal(dc_rpc_call(l.f.client, &decant__v1alpha1__fills__descriptor,
+                                     "ProbeSource", &req.base, 15000, &msg, NULL, &err),
+                         0);
+        const Decant__V1alpha1__ProbeSourceResponse *p = (const void *)msg;
+        assert_string_equal(p->refusal ? p->refusal->reason : "",
+                            rows[i].asks && rows[i].denies ? "AccessDenied" : "");
+        assert_int_equal(t_server_requests(h.hub), 1 + rows[i].asks + falls_back);
+        assert_true(!falls_back || !strstr(t_server_request(h.hub, 2), "Range:"));
+        assert_true(!rows[i].asks ||
+                    (strstr(t_server_request(h.hub, 1), "/weights ") &&
+                     strstr(t_server_request(h.hub, 1), "Range: bytes=0-0\r\n")));
+        protobuf_c_message_free_unpacked(msg, NULL);
+        t_server_stop(h.hub);
+    }
+    down(&l);
+}
+
 /* Another node begins a try, in a file system whose directories keep their times. */
 static void begin_elsewhere(const char *volume)
 {
@@ -120,11 +190,10 @@ static void begin_elsewhere(const char *volume)
  * The agent stops while it cannot detach. The next agent downloads the files again only if the
  * request differs or they were modified.
  */
-static void filled_files_outlast_the_agent(void **state)
+TEST(filled_files_outlast_the_agent)
 {
     enum { SAME, OTHER_MODE, TOUCHED, MARKED, CASES };
 
-    (void)state;
     for (int i = 0; i < CASES; i++) {
         struct agent_fixture f;
         struct fill_request r;
@@ -176,13 +245,12 @@ int __wrap_fchmod(int fd, mode_t mode)
 }
 
 /* As in a worker pod that is not root. */
-static void root_directory_may_belong_to_another_user(void **state)
+TEST(root_directory_may_belong_to_another_user)
 {
     struct hub_fill h;
     struct local l;
     struct stat st;
 
-    (void)state;
     up(&l, "", 0);
     assert_int_equal(stat(l.volume, &st), 0);
     foreign_directory = st.st_ino;
@@ -203,7 +271,7 @@ static void root_directory_may_belong_to_another_user(void **state)
  * A file system whose size differs from the PVC's is shared with others, so space may become
  * free.
  */
-static void full_volume_is_retried_only_on_shared_storage(void **state)
+TEST(full_volume_is_retried_only_on_shared_storage)
 {
     static const struct {
         const char *options;
@@ -214,7 +282,6 @@ static void full_volume_is_retried_only_on_shared_storage(void **state)
                 {"size=4g,nr_inodes=3", false, true},
                 {"size=4g,nr_inodes=4", true, true}};
 
-    (void)state;
     if (!t_may_mount())
         skip_without("the permission to mount");
     struct t_tar tar = some_tar();
@@ -243,47 +310,7 @@ static void full_volume_is_retried_only_on_shared_storage(void **state)
     free(tar.data);
 }
 
-/* A complete directory is not downloaded again, unless the selection of files changes. */
-static void a_folder_may_be_a_repository_of_a_cache(void **state)
-{
-    static const char tree[] = "[" HUB_FILE("a") "]";
-    static char url[] = "hf://o/n@" COMMIT, name[] = "models--o--n", layout[] = "hub-cache";
-    const struct t_reply list = {.body = tree, .len = sizeof tree - 1};
-    const struct t_reply script[] = {list, list, {.body = "abc", .len = 3}};
-    struct t_server *hub = t_server_start(script, DC_LEN(script));
-    Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT, own = all;
-    Decant__V1alpha1__Folder folder = DECANT__V1ALPHA1__FOLDER__INIT, *folders = &folder;
-    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
-    Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
-    char endpoint[128], path[256];
-    struct local l;
-
-    (void)state;
-    up(&l, "", 0);
-    agent_start(&l.f);
-    snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
-    own.endpoint = endpoint;
-    own.layout = layout;
-    http.url = url;
-    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
-    source.http = &http;
-    source.files = &own;
-    folder.name = name;
-    folder.source = &source;
-    all.folders = &folders;
-    all.n_folders = 1;
-    ask(&l, "fill-1", 1, false)->source.files = &all;
-    l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
-    l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
-    begin_fill(&l.f, &l.r);
-    expect_end(&l.f, "fill-1", NULL);
-    snprintf(path, sizeof path, "%s/%s/snapshots/" COMMIT "/a", l.volume, name);
-    assert_true(there(path));
-    t_server_stop(hub);
-    down(&l);
-}
-
-static void two_sources_populate_separate_directories(void **state)
+TEST(two_sources_populate_separate_directories)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "]";
     static char url[] = "hf://o/n@" COMMIT,
@@ -305,7 +332,6 @@ static void two_sources_populate_separate_directories(void **state)
     struct local l;
     struct stat st;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
     snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
@@ -359,91 +385,49 @@ static void two_sources_populate_separate_directories(void **state)
     t_server_stop(hub);
 }
 
-/* A hub lists a gated model for everybody, but only users with access may get its version. */
-static void gated_model_has_a_version_only_with_access(void **state)
+/* A complete directory is not downloaded again, unless the selection of files changes. */
+TEST(a_folder_may_be_a_repository_of_a_cache)
 {
-    static const char tree[] =
-        "[" HUB_FILE("README") ",{\"type\":\"file\",\"size\":4,\"oid\":\"" COMMIT
-                               "\",\"path\":\"weights\"}," HUB_FILE("z") "]";
-    static const struct {
-        const char *name;
-        bool asks, in_folder, denies, lacks_ranges, denies_ranges;
-    } rows[] = {
-        {.name = "no version is requested", .denies = true},
-        {.name = "access is denied", .asks = true, .denies = true},
-        {.name = "access is denied to a model in a directory",
-         .asks = true,
-         .in_folder = true,
-         .denies = true},
-        {.name = "access is granted", .asks = true},
-        {.name = "the hub ignores ranges", .asks = true, .lacks_ranges = true},
-        {.name = "the hub denies only range requests", .asks = true, .denies_ranges = true},
-    };
-    static char name[] = "model";
+    static const char tree[] = "[" HUB_FILE("a") "]";
+    static char url[] = "hf://o/n@" COMMIT, name[] = "models--o--n", layout[] = "hub-cache";
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1};
+    const struct t_reply script[] = {list, list, {.body = "abc", .len = 3}};
+    struct t_server *hub = t_server_start(script, DC_LEN(script));
+    Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT, own = all;
+    Decant__V1alpha1__Folder folder = DECANT__V1ALPHA1__FOLDER__INIT, *folders = &folder;
+    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
+    Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
+    char endpoint[128], path[256];
     struct local l;
 
-    (void)state;
     up(&l, "", 0);
     agent_start(&l.f);
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
-        Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT;
-        Decant__V1alpha1__Folder folder = DECANT__V1ALPHA1__FOLDER__INIT, *folders = &folder;
-        Decant__V1alpha1__Source outer = DECANT__V1ALPHA1__SOURCE__INIT;
-        ProtobufCMessage *msg = NULL;
-        struct dc_err err = {0};
-        struct hub_fill h;
-
-        print_message("%s\n", rows[i].name);
-        ask_for_hub(&h, ask(&l, "x", 1, false));
-        h.script[0] = (struct t_reply){.body = tree, .len = sizeof tree - 1};
-        h.script[1] = (struct t_reply){.status = rows[i].denies ? 403 : 0,
-                                       .body = "abcd",
-                                       .len = 4,
-                                       .ignore_range = rows[i].lacks_ranges};
-        h.script[2] = h.script[1];
-        if (rows[i].denies_ranges)
-            h.script[1].status = 403;
-        const bool falls_back = rows[i].asks && h.script[1].status == 403;
-        folder.name = name;
-        folder.source = &l.r.source;
-        all.folders = &folders;
-        all.n_folders = 1;
-        outer.files = &all;
-        req.source = rows[i].in_folder ? &outer : &l.r.source;
-        req.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
-        req.asks_version = rows[i].asks;
-        assert_int_equal(dc_rpc_call(l.f.client, &decant__v1alpha1__fills__descriptor,
-                                     "ProbeSource", &req.base, 15000, &msg, NULL, &err),
-                         0);
-        const Decant__V1alpha1__ProbeSourceResponse *p = (const void *)msg;
-        assert_string_equal(p->refusal ? p->refusal->reason : "",
-                            rows[i].asks && rows[i].denies ? "AccessDenied" : "");
-        assert_int_equal(t_server_requests(h.hub), 1 + rows[i].asks + falls_back);
-        assert_true(!falls_back || !strstr(t_server_request(h.hub, 2), "Range:"));
-        assert_true(!rows[i].asks ||
-                    (strstr(t_server_request(h.hub, 1), "/weights ") &&
-                     strstr(t_server_request(h.hub, 1), "Range: bytes=0-0\r\n")));
-        protobuf_c_message_free_unpacked(msg, NULL);
-        t_server_stop(h.hub);
-    }
+    snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
+    own.endpoint = endpoint;
+    own.layout = layout;
+    http.url = url;
+    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
+    source.http = &http;
+    source.files = &own;
+    folder.name = name;
+    folder.source = &source;
+    all.folders = &folders;
+    all.n_folders = 1;
+    ask(&l, "fill-1", 1, false)->source.files = &all;
+    l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", NULL);
+    snprintf(path, sizeof path, "%s/%s/snapshots/" COMMIT "/a", l.volume, name);
+    assert_true(there(path));
+    t_server_stop(hub);
     down(&l);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hub_files_are_fetched_at_the_probed_version),
-        cmocka_unit_test(gated_model_has_a_version_only_with_access),
-        cmocka_unit_test(filled_files_outlast_the_agent),
-        cmocka_unit_test(root_directory_may_belong_to_another_user),
-        cmocka_unit_test(full_volume_is_retried_only_on_shared_storage),
-        cmocka_unit_test(two_sources_populate_separate_directories),
-        cmocka_unit_test(a_folder_may_be_a_repository_of_a_cache),
-    };
-
     dc_rpc_init();
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

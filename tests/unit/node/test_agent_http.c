@@ -18,6 +18,7 @@
 #include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define PAGE_BYTES  (256u << 10)
@@ -97,14 +98,13 @@ static struct t_server *serve(struct t_reply *reply)
     return t_server_start(reply, 1);
 }
 
-static void metrics_count_a_completed_fill(void **state)
+TEST(metrics_count_a_completed_fill)
 {
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     up(&f);
     agent_start(&f);
     expect(&f, "decant_build_info{version=\"" DECANT_VERSION "\"}", 1);
@@ -137,7 +137,7 @@ static void metrics_count_a_completed_fill(void **state)
     t_server_stop(web);
 }
 
-static void metrics_show_running_and_waiting_fills(void **state)
+TEST(metrics_show_running_and_waiting_fills)
 {
     struct t_reply reply = {.stall = true, .stall_after = 1 << 20};
     struct t_server *web = serve(&reply);
@@ -145,7 +145,6 @@ static void metrics_show_running_and_waiting_fills(void **state)
     struct fill_request r, second;
     struct dc_err err = {0};
 
-    (void)state;
     up(&f);
     f.fills_max = 1;
     agent_start(&f);
@@ -170,14 +169,13 @@ static void metrics_show_running_and_waiting_fills(void **state)
     t_server_stop(web);
 }
 
-static void metrics_count_failures(void **state)
+TEST(metrics_count_failures)
 {
     struct t_reply reply = {.status = 404};
     struct t_server *web = t_server_start(&reply, 1);
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     up(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/"));
@@ -197,12 +195,11 @@ static void metrics_count_failures(void **state)
     t_server_stop(web);
 }
 
-static void stopping_agent_is_healthy_but_not_ready(void **state)
+TEST(stopping_agent_is_healthy_but_not_ready)
 {
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     up(&f);
     f.stop_ms = 50;
     agent_start(&f);
@@ -254,12 +251,11 @@ static int get_until(struct agent_fixture *f, const char *path, int status)
     return page.status;
 }
 
-static void hanging_writer_thread_fails_the_health_check(void **state)
+TEST(hanging_writer_thread_fails_the_health_check)
 {
     struct jam jam = {.work.run = jam_run};
     struct agent_fixture f;
 
-    (void)state;
     up(&f);
     agent_start(&f);
     dc_loop_post(dc_loop_threads_next(f.agent->writers), &jam.work);
@@ -273,11 +269,10 @@ static void hanging_writer_thread_fails_the_health_check(void **state)
     agent_teardown(&f);
 }
 
-static void locked_job_table_fails_the_health_check(void **state)
+TEST(locked_job_table_fails_the_health_check)
 {
     struct agent_fixture f;
 
-    (void)state;
     up(&f);
     agent_start(&f);
     dc_monitor_lock(&f.agent->table->monitor);
@@ -290,14 +285,13 @@ static void locked_job_table_fails_the_health_check(void **state)
     agent_teardown(&f);
 }
 
-static void http_endpoint_is_optional_but_must_be_free(void **state)
+TEST(http_endpoint_is_optional_but_must_be_free)
 {
     struct agent_fixture f;
     struct dc_agent *other = NULL;
     struct dc_err err = {0};
     char dir[128], http[32], endpoint[160];
 
-    (void)state;
     up(&f);
     agent_start(&f);
     snprintf(dir, sizeof dir, "%s/other", f.dir);
@@ -336,14 +330,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(metrics_count_a_completed_fill),
-        cmocka_unit_test(metrics_show_running_and_waiting_fills),
-        cmocka_unit_test(metrics_count_failures),
-        cmocka_unit_test(stopping_agent_is_healthy_but_not_ready),
-        cmocka_unit_test(hanging_writer_thread_fails_the_health_check),
-        cmocka_unit_test(locked_job_table_fails_the_health_check),
-        cmocka_unit_test(http_endpoint_is_optional_but_must_be_free),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -17,6 +17,7 @@
 #include "fill/journal.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define THERE_BYTES (1u << 20)
@@ -131,9 +132,8 @@ static void leave(struct resume_fixture *w, enum left what)
 /*
  * Only a matching journal is trusted. With any other, the fill starts over and still succeeds.
  */
-static void only_a_matching_journal_is_trusted(void **state)
+TEST(only_a_matching_journal_is_trusted)
 {
-    (void)state;
     for (enum left what = LEFT_RIGHT; what <= LEFT_NO_IMAGE; what++) {
         struct resume_fixture w;
 
@@ -151,7 +151,7 @@ static void only_a_matching_journal_is_trusted(void **state)
 }
 
 /* A block volume is identified by its driver and handle. An overlong identity is hashed. */
-static void block_fill_resumes_only_on_the_same_volume(void **state)
+TEST(block_fill_resumes_only_on_the_same_volume)
 {
     static const struct {
         const char *name;
@@ -165,7 +165,6 @@ static void block_fill_resumes_only_on_the_same_volume(void **state)
         {"another long handle", "y", 255, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         char handle[DC_NODE_STR_MAX], name[2 * DC_NODE_STR_MAX];
         struct t_device device;
@@ -203,7 +202,7 @@ static void block_fill_resumes_only_on_the_same_volume(void **state)
     }
 }
 
-static void progress_is_kept_only_if_a_retry_can_resume(void **state)
+TEST(progress_is_kept_only_if_a_retry_can_resume)
 {
     static const struct {
         const char *name;
@@ -216,7 +215,6 @@ static void progress_is_kept_only_if_a_retry_can_resume(void **state)
         {"the CSI driver is down", 0, ETAG, "Unavailable", true, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct resume_fixture w;
 
@@ -241,12 +239,11 @@ static void progress_is_kept_only_if_a_retry_can_resume(void **state)
     }
 }
 
-static void running_fill_cannot_be_released(void **state)
+TEST(running_fill_cannot_be_released)
 {
     struct dc_err err = {0};
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     for (size_t i = 0; i < DC_LEN(w.reply); i++)
         w.reply[i].stall = true;
@@ -279,11 +276,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_matching_journal_is_trusted),
-        cmocka_unit_test(block_fill_resumes_only_on_the_same_volume),
-        cmocka_unit_test(progress_is_kept_only_if_a_retry_can_resume),
-        cmocka_unit_test(running_fill_cannot_be_released),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

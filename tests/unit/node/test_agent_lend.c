@@ -19,6 +19,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 
 enum { DATA = 900000, HOLE_END = 8 << 20, SIZE = HOLE_END + 300000 };
 
@@ -117,13 +118,12 @@ static void fill_from(struct agent_fixture *to, struct agent_fixture *from, int6
     expect_end(to, "fill-1", reason);
 }
 
-static void volume_is_copied_between_agents(void **state)
+TEST(volume_is_copied_between_agents)
 {
     struct agent_fixture from, to;
     struct lending l;
     struct stat got;
 
-    (void)state;
     agent_setup(&from);
     agent_setup(&to);
     make_disk(&from);
@@ -169,37 +169,8 @@ static void *run_slow_link(void *arg)
     return NULL;
 }
 
-static void copy_succeeds_over_a_slow_link(void **state)
-{
-    dc_autoclose int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    struct slow_link link = {listener, {.sun_family = AF_UNIX}};
-    struct sockaddr_un at = {.sun_family = AF_UNIX};
-    struct agent_fixture from, to, relay;
-    struct lending l;
-    pthread_t thread;
-
-    (void)state;
-    agent_setup(&from);
-    agent_setup(&to);
-    make_disk(&from);
-    agent_start(&from);
-    agent_start(&to);
-    snprintf(link.to.sun_path, sizeof link.to.sun_path, "%s/agent.sock", from.dir);
-    snprintf(at.sun_path, sizeof at.sun_path, "%s/slow.sock", from.dir);
-    snprintf(relay.endpoint, sizeof relay.endpoint, "unix://%s", at.sun_path);
-    assert_int_equal(bind(listener, (const struct sockaddr *)&at, sizeof at), 0);
-    assert_int_equal(listen(listener, 1), 0);
-    assert_int_equal(pthread_create(&thread, NULL, run_slow_link, &link), 0);
-    lend(&from, &l, 1);
-    fill_from(&to, &relay, 1, NULL);
-    end_lending(&from, 1);
-    agent_teardown(&from);
-    agent_teardown(&to);
-    pthread_join(thread, NULL);
-}
-
 /* It does so only if it was started for that, and then populates nothing. */
-static void worker_serves_its_volume_as_a_clone_source(void **state)
+TEST(worker_serves_its_volume_as_a_clone_source)
 {
     struct agent_fixture from, to;
     char dir[96], disk[112];
@@ -208,7 +179,6 @@ static void worker_serves_its_volume_as_a_clone_source(void **state)
     struct lending l;
     struct stat got;
 
-    (void)state;
     agent_setup(&from);
     agent_setup(&to);
     make_disk(&from);
@@ -232,11 +202,10 @@ static void worker_serves_its_volume_as_a_clone_source(void **state)
     agent_teardown(&to);
 }
 
-static void unknown_source_is_reported_as_an_agent_restart(void **state)
+TEST(unknown_source_is_reported_as_an_agent_restart)
 {
     struct agent_fixture from, to;
 
-    (void)state;
     agent_setup(&from);
     agent_setup(&to);
     agent_start(&from);
@@ -248,13 +217,12 @@ static void unknown_source_is_reported_as_an_agent_restart(void **state)
 
 /* --- Requests --- */
 
-static void reads_return_data_or_the_reason_for_refusal(void **state)
+TEST(reads_return_data_or_the_reason_for_refusal)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
     struct lending l;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -312,52 +280,13 @@ static void *ask_next(void *arg)
     return NULL;
 }
 
-/* Calls that overlap get each byte once, and those beyond the end get nothing. */
-static void overlapping_reads_get_each_byte_once(void **state)
-{
-    struct follower all[6];
-    struct agent_fixture f;
-    struct dc_err err = {0};
-    struct lending l;
-
-    (void)state;
-    agent_setup(&f);
-    make_disk(&f);
-    agent_start(&f);
-    lend(&f, &l, 1);
-    wait_phase(&f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    answer *a = read_at(f.client, "fill-1", 1, 0, &err);
-    assert_true(a && a->can_follow);
-    uint64_t bytes = a->zeros + a->data.len;
-    protobuf_c_message_free_unpacked(&a->base, NULL);
-    for (size_t i = 0; i < DC_LEN(all); i++) {
-        all[i] = (struct follower){.f = &f};
-        assert_int_equal(pthread_create(&all[i].thread, NULL, ask_next, &all[i]), 0);
-    }
-    for (size_t i = 0; i < DC_LEN(all); i++) {
-        assert_int_equal(pthread_join(all[i].thread, NULL), 0);
-        a = all[i].got;
-        assert_non_null(a);
-        assert_true(a->offset >= DC_READ_VOLUME_MAX);
-        assert_int_equal(a->last, a->offset + a->zeros + a->data.len == SIZE);
-        if (a->data.len > 0)
-            assert_memory_equal(a->data.data, image + a->offset + a->zeros, a->data.len);
-        bytes += a->zeros + a->data.len;
-        protobuf_c_message_free_unpacked(&a->base, NULL);
-    }
-    assert_int_equal(bytes, SIZE);
-    end_lending(&f, 1);
-    agent_teardown(&f);
-}
-
 /* The reader is told to retry while the driver attaches, and gets the error if that fails. */
-static void reader_waits_while_the_source_is_attached(void **state)
+TEST(reader_waits_while_the_source_is_attached)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
     struct lending l;
 
-    (void)state;
     agent_setup(&f);
     make_disk(&f);
     agent_start(&f);
@@ -376,13 +305,12 @@ static void reader_waits_while_the_source_is_attached(void **state)
 }
 
 /* An ordinary fill cannot be read, and a source cannot be populated. */
-static void invalid_requests_are_refused(void **state)
+TEST(invalid_requests_are_refused)
 {
     struct agent_fixture f;
     struct dc_err err = {0};
     struct lending l;
 
-    (void)state;
     agent_setup(&f);
     f.plugin.hang_stage = true;
     agent_start(&f);
@@ -419,7 +347,7 @@ static void certified(struct dc_rpc_client *c, enum dc_err_kind read, enum dc_er
 }
 
 /* A certificate is for one fill and generation, for reading, and for nothing else. */
-static void copy_certificate_permits_only_reading_its_source(void **state)
+TEST(copy_certificate_permits_only_reading_its_source)
 {
     static const struct {
         const char *cn;
@@ -442,7 +370,6 @@ static void copy_certificate_permits_only_reading_its_source(void **state)
     struct agent_fixture f;
     struct dc_err err = {0};
 
-    (void)state;
     agent_setup(&f);
     snprintf(ours, sizeof ours, "%s/ours", f.dir);
     snprintf(theirs, sizeof theirs, "%s/theirs", f.dir);
@@ -470,6 +397,71 @@ static void copy_certificate_permits_only_reading_its_source(void **state)
     authority_free(ca);
 }
 
+/* Calls that overlap get each byte once, and those beyond the end get nothing. */
+TEST(overlapping_reads_get_each_byte_once)
+{
+    struct follower all[6];
+    struct agent_fixture f;
+    struct dc_err err = {0};
+    struct lending l;
+
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    lend(&f, &l, 1);
+    wait_phase(&f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    answer *a = read_at(f.client, "fill-1", 1, 0, &err);
+    assert_true(a && a->can_follow);
+    uint64_t bytes = a->zeros + a->data.len;
+    protobuf_c_message_free_unpacked(&a->base, NULL);
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        all[i] = (struct follower){.f = &f};
+        assert_int_equal(pthread_create(&all[i].thread, NULL, ask_next, &all[i]), 0);
+    }
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        assert_int_equal(pthread_join(all[i].thread, NULL), 0);
+        a = all[i].got;
+        assert_non_null(a);
+        assert_true(a->offset >= DC_READ_VOLUME_MAX);
+        assert_int_equal(a->last, a->offset + a->zeros + a->data.len == SIZE);
+        if (a->data.len > 0)
+            assert_memory_equal(a->data.data, image + a->offset + a->zeros, a->data.len);
+        bytes += a->zeros + a->data.len;
+        protobuf_c_message_free_unpacked(&a->base, NULL);
+    }
+    assert_int_equal(bytes, SIZE);
+    end_lending(&f, 1);
+    agent_teardown(&f);
+}
+
+TEST(copy_succeeds_over_a_slow_link)
+{
+    dc_autoclose int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct slow_link link = {listener, {.sun_family = AF_UNIX}};
+    struct sockaddr_un at = {.sun_family = AF_UNIX};
+    struct agent_fixture from, to, relay;
+    struct lending l;
+    pthread_t thread;
+
+    agent_setup(&from);
+    agent_setup(&to);
+    make_disk(&from);
+    agent_start(&from);
+    agent_start(&to);
+    snprintf(link.to.sun_path, sizeof link.to.sun_path, "%s/agent.sock", from.dir);
+    snprintf(at.sun_path, sizeof at.sun_path, "%s/slow.sock", from.dir);
+    snprintf(relay.endpoint, sizeof relay.endpoint, "unix://%s", at.sun_path);
+    assert_int_equal(bind(listener, (const struct sockaddr *)&at, sizeof at), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(pthread_create(&thread, NULL, run_slow_link, &link), 0);
+    lend(&from, &l, 1);
+    fill_from(&to, &relay, 1, NULL);
+    end_lending(&from, 1);
+    agent_teardown(&from);
+    agent_teardown(&to);
+    pthread_join(thread, NULL);
+}
+
 static int group_setup(void **state)
 {
     (void)state;
@@ -486,16 +478,5 @@ static int group_teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(volume_is_copied_between_agents),
-        cmocka_unit_test(worker_serves_its_volume_as_a_clone_source),
-        cmocka_unit_test(unknown_source_is_reported_as_an_agent_restart),
-        cmocka_unit_test(reads_return_data_or_the_reason_for_refusal),
-        cmocka_unit_test(reader_waits_while_the_source_is_attached),
-        cmocka_unit_test(invalid_requests_are_refused),
-        cmocka_unit_test(copy_certificate_permits_only_reading_its_source),
-        cmocka_unit_test(overlapping_reads_get_each_byte_once),
-        cmocka_unit_test(copy_succeeds_over_a_slow_link)};
-
-    return cmocka_run_group_tests(tests, group_setup, group_teardown);
+    return t_run_tests(group_setup, group_teardown);
 }

@@ -15,6 +15,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define FILE_BYTES  (7u << 20) /* less 6 %, in whole MiB */
@@ -32,11 +33,10 @@ static struct fill_request *blank(struct fill_request *r)
 
 /* --- The worker's one fill --- */
 
-static void worker_populates_its_directory(void **state)
+TEST(worker_populates_its_directory)
 {
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     agent_start(&l.f);
     assert_false(dc_agent_over(l.f.agent));
@@ -57,12 +57,11 @@ static void worker_populates_its_directory(void **state)
     down(&l);
 }
 
-static void worker_populates_its_block_device(void **state)
+TEST(worker_populates_its_block_device)
 {
     struct t_device d;
     struct local l;
 
-    (void)state;
     if (!t_device_open(&d, CAPACITY, 512))
         skip_without("a loop device");
     up(&l, image, IMAGE_BYTES);
@@ -77,12 +76,11 @@ static void worker_populates_its_block_device(void **state)
     t_device_close(&d);
 }
 
-static void worker_does_not_start_without_a_volume(void **state)
+TEST(worker_does_not_start_without_a_volume)
 {
     static const char *const wrong[] = {"/nowhere", "/dev/null"};
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     for (size_t i = 0; i < DC_LEN(wrong); i++) {
         const struct dc_agent_config config = {.node_name = "n",
@@ -100,13 +98,12 @@ static void worker_does_not_start_without_a_volume(void **state)
     down(&l);
 }
 
-static void volume_in_use_is_busy(void **state)
+TEST(volume_in_use_is_busy)
 {
     struct dc_err err = {0};
     struct t_device d;
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     int held = open(l.volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(flock(held, LOCK_EX), 0); /* as another fill does */
@@ -152,13 +149,12 @@ static struct fill_request *copy(struct fill_request *r, bool block)
     return r;
 }
 
-static void worker_copies_its_source_volume(void **state)
+TEST(worker_copies_its_source_volume)
 {
     char source[96], disk[160];
     struct t_device d;
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     agent_start(&l.f);
     refused(&l, copy(ask(&l, "fill-1", 1, false), false), DC_UNSUPPORTED,
@@ -230,13 +226,12 @@ static void damage_byte(const char *path, off_t at)
     assert_true(pwrite(fd, &byte, 1, at) == 1 && fsync(fd) == 0);
 }
 
-static void copies_of_files_are_compared(void **state)
+TEST(copies_of_files_are_compared)
 {
     struct t_tar tar = some_tar();
     char sum[48], path[160];
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES - 512);
     fill_with_sum(&l, ask(&l, "fill-1", 1, false), sum);
     snprintf(path, sizeof path, "%s/lost+found", l.volume);
@@ -256,13 +251,12 @@ static void copies_of_files_are_compared(void **state)
 }
 
 /* The copy is larger, and has other sectors. */
-static void copies_of_devices_are_compared(void **state)
+TEST(copies_of_devices_are_compared)
 {
     struct t_device from, to;
     char sum[48];
     struct local l;
 
-    (void)state;
     if (!t_device_open(&from, CAPACITY, 512) || !t_device_open(&to, 2 * CAPACITY, 4096))
         skip_without("a loop device");
     up(&l, image, IMAGE_BYTES - 512);
@@ -274,37 +268,6 @@ static void copies_of_devices_are_compared(void **state)
     copy_with_sum(from.path, to.path, sum, "SourceCorrupt");
     t_device_close(&from);
     t_device_close(&to);
-}
-
-/* A tree is copied with its holes, which are filled afterwards; not those behind a link. */
-static void preallocation_fills_holes_without_following_links(void **state)
-{
-    char source[96], disk[160];
-    struct stat st, original;
-    struct local l;
-
-    (void)state;
-    for (int linked = 0; linked < 2; linked++) {
-        up(&l, image, IMAGE_BYTES);
-        snprintf(source, sizeof source, "%s/source", l.f.dir);
-        snprintf(disk, sizeof disk, "%s/%s", source, linked ? "other" : "disk.img");
-        assert_int_equal(mkdir(source, 0755), 0);
-        write_file(disk, image, IMAGE_BYTES);
-        assert_int_equal(truncate(disk, FILE_BYTES), 0);
-        assert_int_equal(stat(disk, &original), 0);
-        snprintf(disk, sizeof disk, "%s/disk.img", source);
-        assert_true(!linked || symlink("other", disk) == 0);
-        l.f.local_source = source;
-        agent_start(&l.f);
-        copy(ask(&l, "fill-1", 1, false), false)->msg.preallocate = true;
-        begin_fill(&l.f, &l.r);
-        expect_end(&l.f, "fill-1", NULL);
-        assert_true(t_same(l.file, image, IMAGE_BYTES, FILE_BYTES));
-        assert_int_equal(stat(l.file, &st), 0);
-        assert_int_equal(st.st_blocks * 512 >= FILE_BYTES, !linked);
-        assert_int_equal(st.st_mtim.tv_sec, original.st_mtim.tv_sec);
-        down(&l);
-    }
 }
 
 /* --- Who may use disk.img --- */
@@ -319,7 +282,7 @@ static void prepare_disk_to_copy(const char *source, uid_t owner, mode_t mode)
     assert_int_equal(chown(disk, owner, owner) | chmod(disk, mode), 0);
 }
 
-static void disk_is_as_open_as_its_volume(void **state)
+TEST(disk_is_as_open_as_its_volume)
 {
     static const struct {
         const char *name;
@@ -344,7 +307,6 @@ static void disk_is_as_open_as_its_volume(void **state)
     struct stat st;
     struct local l;
 
-    (void)state;
     if (geteuid() != 0)
         skip_without("root");
     file.file = file.directory = &recorded;
@@ -380,14 +342,13 @@ static void disk_is_as_open_as_its_volume(void **state)
 
 /* --- Blank --- */
 
-static void blank_disk_replaces_earlier_data(void **state)
+TEST(blank_disk_replaces_earlier_data)
 {
     static const char nothing[1];
     struct stat st;
     struct t_device d;
     struct local l;
 
-    (void)state;
     for (int taken = 0; taken < 2; taken++) {
         up(&l, image, IMAGE_BYTES);
         agent_start(&l.f);
@@ -416,7 +377,7 @@ static void blank_disk_replaces_earlier_data(void **state)
 }
 
 /* The requested size is an upper limit in whole MiB, which a larger image overrides. */
-static void disk_has_the_size_that_is_wanted(void **state)
+TEST(disk_has_the_size_that_is_wanted)
 {
     static const struct {
         uint64_t wanted;
@@ -432,7 +393,6 @@ static void disk_has_the_size_that_is_wanted(void **state)
     struct local l;
     struct stat st;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         up(&l, disk, rows[i].image);
         agent_start(&l.f);
@@ -446,13 +406,78 @@ static void disk_has_the_size_that_is_wanted(void **state)
     }
 }
 
-static void blank_is_nothing_else(void **state)
+/* A tree is copied with its holes, which are filled afterwards; not those behind a link. */
+TEST(preallocation_fills_holes_without_following_links)
+{
+    char source[96], disk[160];
+    struct stat st, original;
+    struct local l;
+
+    for (int linked = 0; linked < 2; linked++) {
+        up(&l, image, IMAGE_BYTES);
+        snprintf(source, sizeof source, "%s/source", l.f.dir);
+        snprintf(disk, sizeof disk, "%s/%s", source, linked ? "other" : "disk.img");
+        assert_int_equal(mkdir(source, 0755), 0);
+        write_file(disk, image, IMAGE_BYTES);
+        assert_int_equal(truncate(disk, FILE_BYTES), 0);
+        assert_int_equal(stat(disk, &original), 0);
+        snprintf(disk, sizeof disk, "%s/disk.img", source);
+        assert_true(!linked || symlink("other", disk) == 0);
+        l.f.local_source = source;
+        agent_start(&l.f);
+        copy(ask(&l, "fill-1", 1, false), false)->msg.preallocate = true;
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", NULL);
+        assert_true(t_same(l.file, image, IMAGE_BYTES, FILE_BYTES));
+        assert_int_equal(stat(l.file, &st), 0);
+        assert_int_equal(st.st_blocks * 512 >= FILE_BYTES, !linked);
+        assert_int_equal(st.st_mtim.tv_sec, original.st_mtim.tv_sec);
+        down(&l);
+    }
+}
+
+static _Atomic bool storage_lies;
+
+static void read_back(const void *body, size_t len, Decant__V1alpha1__ContentType type)
+{
+    Decant__V1alpha1__Exact exact = DECANT__V1ALPHA1__EXACT__INIT;
+    static char none[] = "none", raw[] = "raw";
+    struct local l;
+
+    exact.compression = none;
+    exact.format = raw;
+    exact.verify = true;
+    up(&l, body, len);
+    l.f.in_process = true; /* where pread() is wrapped */
+    agent_start(&l.f);
+    for (int64_t generation = 1; generation <= 2; generation++) {
+        ask(&l, "fill-1", generation, false)->source.exact = &exact;
+        l.r.msg.content_type = type;
+        l.r.msg.device_nodes = type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
+        storage_lies = generation == 2;
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", storage_lies ? dc_err_reason(DC_DEVICE) : NULL);
+    }
+    storage_lies = false;
+    assert_int_equal(call_release(&l.f, "fill-1"), DC_OK);
+    down(&l);
+}
+
+TEST(volumes_are_read_back)
+{
+    struct t_tar tar = some_tar();
+
+    read_back(image, IMAGE_BYTES, DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK);
+    read_back(tar.data, tar.len, DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE);
+    free(tar.data);
+}
+
+TEST(blank_is_nothing_else)
 {
     static char sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     agent_start(&l.f);
     refused(&l, archive(blank(ask(&l, "fill-1", 1, false))), DC_BAD_INPUT, "nothing to unpack");
@@ -467,7 +492,7 @@ static void blank_is_nothing_else(void **state)
 
 /* --- Archives --- */
 
-static void archive_is_unpacked_only_into_an_empty_volume(void **state)
+TEST(archive_is_unpacked_only_into_an_empty_volume)
 {
     static char wrong_sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
@@ -476,7 +501,6 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
     struct local l;
     char path[200], left[200];
 
-    (void)state;
     up(&l, tar.data, tar.len);
     snprintf(path, sizeof path, "%s/etc/motd", l.volume);
     snprintf(left, sizeof left, "%s/left", l.volume);
@@ -509,12 +533,11 @@ static void archive_is_unpacked_only_into_an_empty_volume(void **state)
 }
 
 /* The volume is a directory in a large file system, as on a share without quotas. */
-static void device_nodes_are_created_only_on_request(void **state)
+TEST(device_nodes_are_created_only_on_request)
 {
     struct t_tar tar = {0};
     struct local l;
 
-    (void)state;
     t_tar_add(&tar, &(struct t_tar_entry){.name = "null", .type = '3', .major = 1, .minor = 3});
     t_tar_end(&tar);
     up(&l, tar.data, tar.len);
@@ -531,7 +554,7 @@ static void device_nodes_are_created_only_on_request(void **state)
     free(tar.data);
 }
 
-static void archive_is_counted_against_the_volume(void **state)
+TEST(archive_is_counted_against_the_volume)
 {
     static const struct {
         unsigned bytes, folders;
@@ -540,7 +563,6 @@ static void archive_is_counted_against_the_volume(void **state)
                  {CAPACITY + (1 << 20), 0, "VolumeTooSmall"},
                  {CAPACITY - (1 << 20), 3000, "VolumeTooSmall"}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct t_tar tar = {0};
         struct local l;
@@ -562,8 +584,6 @@ static void archive_is_counted_against_the_volume(void **state)
     }
 }
 
-static _Atomic bool storage_lies;
-
 ssize_t __real_pread(int fd, void *to, size_t len, off_t off);
 ssize_t __wrap_pread(int fd, void *to, size_t len, off_t off);
 ssize_t __wrap_pread(int fd, void *to, size_t len, off_t off)
@@ -575,46 +595,10 @@ ssize_t __wrap_pread(int fd, void *to, size_t len, off_t off)
     return n;
 }
 
-static void read_back(const void *body, size_t len, Decant__V1alpha1__ContentType type)
-{
-    Decant__V1alpha1__Exact exact = DECANT__V1ALPHA1__EXACT__INIT;
-    static char none[] = "none", raw[] = "raw";
-    struct local l;
-
-    exact.compression = none;
-    exact.format = raw;
-    exact.verify = true;
-    up(&l, body, len);
-    l.f.in_process = true; /* where pread() is wrapped */
-    agent_start(&l.f);
-    for (int64_t generation = 1; generation <= 2; generation++) {
-        ask(&l, "fill-1", generation, false)->source.exact = &exact;
-        l.r.msg.content_type = type;
-        l.r.msg.device_nodes = type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
-        storage_lies = generation == 2;
-        begin_fill(&l.f, &l.r);
-        expect_end(&l.f, "fill-1", storage_lies ? dc_err_reason(DC_DEVICE) : NULL);
-    }
-    storage_lies = false;
-    assert_int_equal(call_release(&l.f, "fill-1"), DC_OK);
-    down(&l);
-}
-
-static void volumes_are_read_back(void **state)
-{
-    struct t_tar tar = some_tar();
-
-    (void)state;
-    read_back(image, IMAGE_BYTES, DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK);
-    read_back(tar.data, tar.len, DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE);
-    free(tar.data);
-}
-
-static void source_that_is_no_archive_leaves_nothing_behind(void **state)
+TEST(source_that_is_no_archive_leaves_nothing_behind)
 {
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     agent_start(&l.f);
     begin_fill(&l.f, archive(ask(&l, "fill-1", 1, false)));
@@ -623,7 +607,7 @@ static void source_that_is_no_archive_leaves_nothing_behind(void **state)
     down(&l);
 }
 
-static void probe_checks_the_source_against_the_content_type(void **state)
+TEST(probe_checks_the_source_against_the_content_type)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct t_tar tar = some_tar();
@@ -640,7 +624,6 @@ static void probe_checks_the_source_against_the_content_type(void **state)
         {"a blank archive", false, true, true, "", "InvalidSource"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         ProtobufCMessage *msg = NULL;
         struct dc_err err = {0};
@@ -675,14 +658,13 @@ static void probe_checks_the_source_against_the_content_type(void **state)
 
 /* --- Addresses --- */
 
-static void addresses_of_the_node_are_refused_by_default(void **state)
+TEST(addresses_of_the_node_are_refused_by_default)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     ProtobufCMessage *msg = NULL;
     struct dc_err err = {0};
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     l.f.no_loopback = true;
     agent_start(&l.f);
@@ -702,11 +684,10 @@ static void addresses_of_the_node_are_refused_by_default(void **state)
 }
 
 /* The proxy may also resolve names that the node cannot. */
-static void proxy_may_be_at_a_denied_address(void **state)
+TEST(proxy_may_be_at_a_denied_address)
 {
     struct local l;
 
-    (void)state;
     up(&l, image, IMAGE_BYTES);
     setenv("http_proxy", t_server_url(l.web, ""), 1);
     snprintf(l.url, sizeof l.url, "http://name.invalid/x");
@@ -737,27 +718,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(worker_populates_its_directory),
-        cmocka_unit_test(worker_populates_its_block_device),
-        cmocka_unit_test(worker_does_not_start_without_a_volume),
-        cmocka_unit_test(volume_in_use_is_busy),
-        cmocka_unit_test(worker_copies_its_source_volume),
-        cmocka_unit_test(copies_of_files_are_compared),
-        cmocka_unit_test(copies_of_devices_are_compared),
-        cmocka_unit_test(disk_is_as_open_as_its_volume),
-        cmocka_unit_test(blank_disk_replaces_earlier_data),
-        cmocka_unit_test(disk_has_the_size_that_is_wanted),
-        cmocka_unit_test(preallocation_fills_holes_without_following_links),
-        cmocka_unit_test(volumes_are_read_back),
-        cmocka_unit_test(blank_is_nothing_else),
-        cmocka_unit_test(archive_is_unpacked_only_into_an_empty_volume),
-        cmocka_unit_test(device_nodes_are_created_only_on_request),
-        cmocka_unit_test(archive_is_counted_against_the_volume),
-        cmocka_unit_test(source_that_is_no_archive_leaves_nothing_behind),
-        cmocka_unit_test(probe_checks_the_source_against_the_content_type),
-        cmocka_unit_test(addresses_of_the_node_are_refused_by_default),
-        cmocka_unit_test(proxy_may_be_at_a_denied_address),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

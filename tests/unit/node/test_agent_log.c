@@ -11,6 +11,7 @@
 #include "decant/log.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define LOG_BYTES   (1u << 20)
@@ -69,7 +70,7 @@ static unsigned check_lines(const char *fill)
     return n;
 }
 
-static void every_log_line_of_a_fill_identifies_it(void **state)
+TEST(every_log_line_of_a_fill_identifies_it)
 {
     static const struct {
         const char *name;
@@ -90,7 +91,6 @@ static void every_log_line_of_a_fill_identifies_it(void **state)
          .least = 8},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct t_reply replies[] = {cases[i].reply, {.body = image, .len = IMAGE_BYTES}};
         struct agent_fixture f;
@@ -135,8 +135,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_log_line_of_a_fill_identifies_it)};
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

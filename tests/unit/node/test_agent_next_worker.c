@@ -14,6 +14,7 @@
 #include "fill/journal.h"
 #include "fill/written_map.h"
 #include "lib/image.h"
+#include "lib/test.h"
 #include "node/service/service.h"
 #include "node/state/journal.h"
 
@@ -170,11 +171,10 @@ static void expect_image(struct scene *s, const char *what)
     assert_true(t_same(file, what, SIZE, (size_t)st.st_size));
 }
 
-static void next_worker_resumes_the_upload(void **state)
+TEST(next_worker_resumes_the_upload)
 {
     struct scene s;
 
-    (void)state;
     up(&s, "");
     takes(&s, image, 0, FIRST);
     takes(&s, image, FIRST, HALF - FIRST);
@@ -214,11 +214,10 @@ static void expect_new_try(struct scene *s)
     takes(s, other, HALF, HALF);
 }
 
-static void new_attempt_restarts_the_upload(void **state)
+TEST(new_attempt_restarts_the_upload)
 {
     struct scene s;
 
-    (void)state;
     up(&s, "");
     takes(&s, image, 0, FIRST);
     takes(&s, image, FIRST, HALF - FIRST);
@@ -228,14 +227,13 @@ static void new_attempt_restarts_the_upload(void **state)
     down(&s);
 }
 
-static void upload_with_a_wrong_checksum_is_not_resumed(void **state)
+TEST(upload_with_a_wrong_checksum_is_not_resumed)
 {
     static const char wrong[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
     struct dc_err err = {0};
     struct scene s;
 
-    (void)state;
     up(&s, wrong);
     takes(&s, image, 0, FIRST);
     takes(&s, image, FIRST, HALF - FIRST);
@@ -272,7 +270,7 @@ static char *largest_journal(void)
     return journal;
 }
 
-static void large_checkpoint_is_reported_less_often(void **state)
+TEST(large_checkpoint_is_reported_less_often)
 {
     struct dc_journal_record record = {.fill_id = "f"};
     char dir[] = "/tmp/decant-next.XXXXXX", path[64];
@@ -280,7 +278,6 @@ static void large_checkpoint_is_reported_less_often(void **state)
     struct dc_job *job = dc_job_new(&record);
     char *journal = largest_journal();
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/f" DC_PROGRESS_SUFFIX, dir);
     dc_checkpoint_write(dir, "f", false, journal);
@@ -301,15 +298,8 @@ static void large_checkpoint_is_reported_less_often(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(next_worker_resumes_the_upload),
-        cmocka_unit_test(new_attempt_restarts_the_upload),
-        cmocka_unit_test(upload_with_a_wrong_checksum_is_not_resumed),
-        cmocka_unit_test(large_checkpoint_is_reported_less_often),
-    };
-
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

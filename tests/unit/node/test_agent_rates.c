@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 
@@ -59,7 +60,7 @@ static uint64_t begin_two(struct agent_fixture *f, int first, const char *a, con
 }
 
 /* One MiB each at 1 MiB a second: neither is served before the other. */
-static void fills_share_the_bandwidth_equally(void **state)
+TEST(fills_share_the_bandwidth_equally)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -67,7 +68,6 @@ static void fills_share_the_bandwidth_equally(void **state)
     char url[128], other[128]; /* fills of one URL would share the download */
     uint64_t a = 0, b = 0;
 
-    (void)state;
     snprintf(url, sizeof url, "%s", t_server_url(web, "/x"));
     snprintf(other, sizeof other, "%s", t_server_url(web, "/y"));
     agent_setup(&f);
@@ -94,7 +94,7 @@ static void fills_share_the_bandwidth_equally(void **state)
 }
 
 /* The test has three attempts, in case the machine is busy. */
-static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
+TEST(cancelled_fill_leaves_its_bandwidth_to_the_others)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -103,7 +103,6 @@ static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
     uint64_t best = UINT64_MAX;
     struct dc_err err = {0};
 
-    (void)state;
     snprintf(url, sizeof url, "%s", t_server_url(web, "/x"));
     snprintf(other, sizeof other, "%s", t_server_url(web, "/y"));
     agent_setup(&f);
@@ -125,14 +124,13 @@ static void cancelled_fill_leaves_its_bandwidth_to_the_others(void **state)
     t_server_stop(web);
 }
 
-static void fill_obeys_its_own_rate_limit(void **state)
+TEST(fill_obeys_its_own_rate_limit)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     fill_request(&r, "fill-1", 1, false, t_server_url(web, "/x"));
@@ -167,7 +165,7 @@ static uint64_t small_ones(struct agent_fixture *f, int first, const char *url)
     return (dc_clock_ns() - since) / DC_NS_PER_MS;
 }
 
-static void small_fills_do_not_wait_for_large_ones(void **state)
+TEST(small_fills_do_not_wait_for_large_ones)
 {
     char *big = t_image_new(BIG_BYTES, false);
     struct t_reply large = {.body = big, .len = BIG_BYTES};
@@ -177,7 +175,6 @@ static void small_fills_do_not_wait_for_large_ones(void **state)
     char one[128], two[128], three[128];
     struct agent_fixture f;
 
-    (void)state;
     assert_non_null(big);
     snprintf(one, sizeof one, "%s", t_server_url(web, "/x"));
     snprintf(two, sizeof two, "%s", t_server_url(other, "/x"));
@@ -219,11 +216,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fills_share_the_bandwidth_equally),
-        cmocka_unit_test(cancelled_fill_leaves_its_bandwidth_to_the_others),
-        cmocka_unit_test(fill_obeys_its_own_rate_limit),
-        cmocka_unit_test(small_fills_do_not_wait_for_large_ones),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

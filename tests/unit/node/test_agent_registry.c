@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "lib/image.h"
 #include "lib/oci_image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define FILE_BYTES  (7u << 20) /* of 8 MiB less 6 %, in whole MiB */
@@ -82,15 +83,13 @@ static void fills(bool worker)
     down(&t);
 }
 
-static void agent_populates_from_a_registry(void **state)
+TEST(agent_populates_from_a_registry)
 {
-    (void)state;
     fills(false);
 }
 
-static void worker_populates_from_a_registry(void **state)
+TEST(worker_populates_from_a_registry)
 {
-    (void)state;
     fills(true);
 }
 
@@ -109,11 +108,10 @@ static pid_t hand_over(const char *socket, const char *root)
 }
 
 /* The node's container runtime has the image: mounted here, or in another container. */
-static void worker_reads_an_image_that_the_node_pulled(void **state)
+TEST(worker_reads_an_image_that_the_node_pulled)
 {
     char root[100], socket[120], path[200];
 
-    (void)state;
     for (int apart = 0; apart < 2; apart++) {
         pid_t other = -1;
         struct fill t;
@@ -148,12 +146,11 @@ static void worker_reads_an_image_that_the_node_pulled(void **state)
     }
 }
 
-static void pvcs_of_one_image_share_its_download(void **state)
+TEST(pvcs_of_one_image_share_its_download)
 {
     static char other[] = "vol-2";
     struct fill t;
 
-    (void)state;
     up(&t, false);
     t.script[0].hold_after = 100000; /* in the layer */
     begin_fill(&t.f, &t.r);
@@ -173,11 +170,10 @@ static void pvcs_of_one_image_share_its_download(void **state)
     down(&t);
 }
 
-static void address_policy_applies_to_registries(void **state)
+TEST(address_policy_applies_to_registries)
 {
     struct fill t;
 
-    (void)state;
     up(&t, false);
     agent_stop(&t.f);
     t.f.no_loopback = true;
@@ -191,15 +187,8 @@ static void address_policy_applies_to_registries(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(agent_populates_from_a_registry),
-        cmocka_unit_test(worker_populates_from_a_registry),
-        cmocka_unit_test(worker_reads_an_image_that_the_node_pulled),
-        cmocka_unit_test(pvcs_of_one_image_share_its_download),
-        cmocka_unit_test(address_policy_applies_to_registries),
-    };
     dc_rpc_init();
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 
@@ -71,11 +72,10 @@ static void refused(struct world *w, int64_t generation, const char *because)
 /* --- Reporting earlier fills --- */
 
 /* It is reported after each of two restarts. */
-static void interrupted_fill_is_reported_until_it_is_released(void **state)
+TEST(interrupted_fill_is_reported_until_it_is_released)
 {
     struct world w;
 
-    (void)state;
     up(&w);
     start(&w, 3, w.hangs);
     wait_phase(&w.f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__WRITING);
@@ -96,9 +96,8 @@ static void interrupted_fill_is_reported_until_it_is_released(void **state)
     down(&w);
 }
 
-static void interrupted_fill_resumes_in_the_same_or_a_newer_generation(void **state)
+TEST(interrupted_fill_resumes_in_the_same_or_a_newer_generation)
 {
-    (void)state;
     for (int64_t generation = 1; generation <= 2; generation++) {
         struct world w;
 
@@ -113,14 +112,13 @@ static void interrupted_fill_resumes_in_the_same_or_a_newer_generation(void **st
     }
 }
 
-static void result_of_a_fill_survives_a_restart(void **state)
+TEST(result_of_a_fill_survives_a_restart)
 {
     static char sum[] =
         "sha256:0000000000000000000000000000000000000000000000000000000000000000";
     struct fill_request r;
     struct world w;
 
-    (void)state;
     up(&w);
     start(&w, 1, w.url);
     expect_end(&w.f, "fill-1", NULL);
@@ -152,11 +150,10 @@ static void result_of_a_fill_survives_a_restart(void **state)
 
 /* --- Fencing --- */
 
-static void older_generations_stay_fenced_after_a_restart(void **state)
+TEST(older_generations_stay_fenced_after_a_restart)
 {
     struct world w;
 
-    (void)state;
     up(&w);
     start(&w, 7, w.url);
     expect_end(&w.f, "fill-1", NULL);
@@ -170,12 +167,11 @@ static void older_generations_stay_fenced_after_a_restart(void **state)
 }
 
 /* The start request was delayed until after the agent's restart. */
-static void cancellation_survives_a_restart(void **state)
+TEST(cancellation_survives_a_restart)
 {
     struct dc_err err = {0};
     struct world w;
 
-    (void)state;
     up(&w);
     free_status(call_cancel(&w.f, "fill-1", 2, &err)); /* before it was ever started */
     restart(&w);
@@ -192,14 +188,13 @@ static void cancellation_survives_a_restart(void **state)
 
 /* --- Nothing is done without a record --- */
 
-static void calls_fail_while_the_fill_log_is_unwritable(void **state)
+TEST(calls_fail_while_the_fill_log_is_unwritable)
 {
     struct dc_err err = {0};
     struct fill_request r;
     struct world w;
     char path[160];
 
-    (void)state;
     up(&w);
     /* Close the descriptor of fills.log, to simulate a lost disk. */
     snprintf(path, sizeof path, "%s/fills.log", w.f.state);
@@ -235,12 +230,11 @@ static void calls_fail_while_the_fill_log_is_unwritable(void **state)
     down(&w);
 }
 
-static void spill_files_are_removed_at_the_start(void **state)
+TEST(spill_files_are_removed_at_the_start)
 {
     struct world w;
     char path[160];
 
-    (void)state;
     up(&w);
     snprintf(path, sizeof path, "%s/spill/x", w.f.state);
     write_file(path, "x", 1);
@@ -267,14 +261,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(interrupted_fill_is_reported_until_it_is_released),
-        cmocka_unit_test(interrupted_fill_resumes_in_the_same_or_a_newer_generation),
-        cmocka_unit_test(result_of_a_fill_survives_a_restart),
-        cmocka_unit_test(older_generations_stay_fenced_after_a_restart),
-        cmocka_unit_test(cancellation_survives_a_restart),
-        cmocka_unit_test(calls_fail_while_the_fill_log_is_unwritable),
-        cmocka_unit_test(spill_files_are_removed_at_the_start),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

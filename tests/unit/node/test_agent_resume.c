@@ -18,6 +18,7 @@
 #include "lib/image.h"
 #include "lib/skip.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define FILE_BYTES  (7u << 20) /* RESUME_CAPACITY less 6 %, in whole MiB */
@@ -54,13 +55,12 @@ static char *text(const char *s)
 }
 
 /* The agent stops as for an upgrade, and the device has a different name afterwards. */
-static void block_fill_resumes_after_a_stop(void **state)
+TEST(block_fill_resumes_after_a_stop)
 {
     struct t_device device;
     struct resume_fixture w;
     char *header = text("X-Token: " SECRET), other[200];
 
-    (void)state;
     if (!t_device_open(&device, 8 << 20, 512))
         skip_without("a loop device");
     resume_setup(&w, image, IMAGE_BYTES);
@@ -91,12 +91,11 @@ static void block_fill_resumes_after_a_stop(void **state)
 }
 
 /* After a kill, the record still exists and the volume is still attached. */
-static void file_fill_resumes_after_a_kill(void **state)
+TEST(file_fill_resumes_after_a_kill)
 {
     struct resume_fixture w;
     char before[200];
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     stall_once(&w);
     agent_start(&w.f);
@@ -118,11 +117,10 @@ static void file_fill_resumes_after_a_kill(void **state)
 }
 
 /* A newer try takes over from one that hangs, and what was durable is not fetched again. */
-static void file_fill_resumes_after_a_takeover(void **state)
+TEST(file_fill_resumes_after_a_takeover)
 {
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     stall_once(&w);
     agent_start(&w.f);
@@ -233,24 +231,11 @@ static size_t interrupt_restore_of_files(bool loses_log)
     return continued_at;
 }
 
-static void backup_of_files_after_a_stop(void **state)
-{
-    (void)state;
-    assert_true(interrupt_restore_of_files(false) > 0);
-}
-
-static void backup_of_files_without_its_log(void **state)
-{
-    (void)state;
-    assert_int_equal(interrupt_restore_of_files(true), 0);
-}
-
-static void cancelling_removes_the_progress(void **state)
+TEST(cancelling_removes_the_progress)
 {
     struct resume_fixture w;
     struct dc_err err = {0};
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     stall_once(&w);
     agent_start(&w.f);
@@ -265,13 +250,12 @@ static void cancelling_removes_the_progress(void **state)
 /* --- Abandoned fills --- */
 
 /* These fills belong to an earlier agent. */
-static void progress_of_unknown_fills_can_be_removed(void **state)
+TEST(progress_of_unknown_fills_can_be_removed)
 {
     struct dc_err err = {0};
     char outside[200];
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     snprintf(outside, sizeof outside, "%s/x.progress", w.f.dir);
     write_file(outside, "x", 1);
@@ -289,19 +273,28 @@ static void progress_of_unknown_fills_can_be_removed(void **state)
     resume_teardown(&w);
 }
 
-static void old_progress_is_removed_at_the_start(void **state)
+TEST(old_progress_is_removed_at_the_start)
 {
     const struct timespec old[2] = {{.tv_sec = time(NULL) - 30 * 24 * 60 * 60},
                                     {.tv_sec = time(NULL) - 30 * 24 * 60 * 60}};
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     write_file(w.progress, "x", 1);
     assert_int_equal(utimensat(AT_FDCWD, w.progress, old, 0), 0);
     agent_start(&w.f);
     assert_false(there(w.progress));
     resume_teardown(&w);
+}
+
+TEST(backup_of_files_after_a_stop)
+{
+    assert_true(interrupt_restore_of_files(false) > 0);
+}
+
+TEST(backup_of_files_without_its_log)
+{
+    assert_int_equal(interrupt_restore_of_files(true), 0);
 }
 
 static int setup(void **state)
@@ -322,15 +315,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(block_fill_resumes_after_a_stop),
-        cmocka_unit_test(file_fill_resumes_after_a_kill),
-        cmocka_unit_test(file_fill_resumes_after_a_takeover),
-        cmocka_unit_test(cancelling_removes_the_progress),
-        cmocka_unit_test(progress_of_unknown_fills_can_be_removed),
-        cmocka_unit_test(old_progress_is_removed_at_the_start),
-        cmocka_unit_test(backup_of_files_after_a_stop),
-        cmocka_unit_test(backup_of_files_without_its_log),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

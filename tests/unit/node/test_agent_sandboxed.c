@@ -20,6 +20,7 @@
 #include "decant/agent.h"
 #include "decant/cleanup.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 #include "node/agent.h"
 #include "node/fill/work_directory.h"
 #include "node/metrics.h"
@@ -86,13 +87,12 @@ static void expect_metric(struct agent_fixture *f, const char *line)
     assert_non_null(strstr(page.data, line));
 }
 
-static void killed_child_ends_its_fill_which_resumes(void **state)
+TEST(killed_child_ends_its_fill_which_resumes)
 {
     static char got[IMAGE_BYTES];
     struct resume_fixture w;
     pid_t child = 0;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0].stall = true;
     w.reply[0].stall_after = 2 << 20;
@@ -114,11 +114,10 @@ static void killed_child_ends_its_fill_which_resumes(void **state)
     end_test(&w);
 }
 
-static void stop_leaves_no_child(void **state)
+TEST(stop_leaves_no_child)
 {
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0].stall = true;
     w.reply[0].stall_after = 2 << 20;
@@ -135,11 +134,10 @@ static void stop_leaves_no_child(void **state)
     end_test(&w);
 }
 
-static void sandboxed_fill_obeys_the_address_policy(void **state)
+TEST(sandboxed_fill_obeys_the_address_policy)
 {
     struct resume_fixture w;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.f.no_loopback = true;
     start_confined(&w, DC_SANDBOXING_AUTO);
@@ -161,7 +159,7 @@ static bool shows_connections(const struct agent_fixture *f, unsigned n)
 }
 
 /* Left to itself, the child would try four connections to a server that is so slow. */
-static void keeps_the_budget_of_connections(void **state)
+TEST(keeps_the_budget_of_connections)
 {
     enum { BYTES = 200 << 20, BUDGET = 3 };
     static const enum dc_sandboxing confined = DC_SANDBOXING_AUTO;
@@ -174,7 +172,6 @@ static void keeps_the_budget_of_connections(void **state)
     struct dc_err err = {0};
     bool is_shown = false;
 
-    (void)state;
     agent_setup(&f);
     f.confinement = &confined;
     f.connections = BUDGET;
@@ -194,14 +191,13 @@ static void keeps_the_budget_of_connections(void **state)
     t_server_stop(web);
 }
 
-static void sandboxed_probe_describes_the_source(void **state)
+TEST(sandboxed_probe_describes_the_source)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct resume_fixture w;
     ProtobufCMessage *msg = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     start_confined(&w, DC_SANDBOXING_AUTO);
     fill_request(&w.r, "fill-1", 1, false, w.url);
@@ -218,14 +214,13 @@ static void sandboxed_probe_describes_the_source(void **state)
     end_test(&w);
 }
 
-static void reads_a_checksum_file_in_a_child(void **state)
+TEST(reads_a_checksum_file_in_a_child)
 {
     static const char list[] = "0123456789abcdef0123456789abcdef  disk.raw\n";
     static char checksum[] = "file:MD5SUMS";
     struct resume_fixture w;
     pid_t child = 0;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0] = (struct t_reply){.body = list, .len = strlen(list), .hold_after = 1};
     start_confined(&w, DC_SANDBOXING_AUTO);
@@ -241,51 +236,14 @@ static void reads_a_checksum_file_in_a_child(void **state)
     end_test(&w);
 }
 
-static void unpacks_an_archive_in_a_child(void **state)
-{
-    struct resume_fixture w;
-    struct t_tar tar = {0};
-    char volume[96], file[128];
-    struct stat st;
-    pid_t child = 0;
-
-    (void)state;
-    t_tar_add(&tar, &(struct t_tar_entry){.name = "a/file", .size = IMAGE_BYTES});
-    t_tar_end(&tar);
-    resume_setup(&w, tar.data, tar.len);
-    w.reply[0].hold_after = 2 << 20;
-    (void)snprintf(volume, sizeof volume, "%s/volume", w.f.dir);
-    assert_int_equal(mkdir(volume, 0755), 0);
-    struct dc_work_directory work = DC_NO_WORK_DIRECTORY;
-    assert_int_equal(
-        dc_work_directory_open(&work, volume, w.f.state, "fill-1", &(struct dc_err){0}), 0);
-    (void)snprintf(file, sizeof file, "%s/a/file", work.path);
-    dc_work_directory_close(&work);
-    w.f.local = volume;
-    start_confined(&w, DC_SANDBOXING_AUTO);
-    fill_request(&w.r, "fill-1", 1, false, w.url);
-    w.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;
-    begin_fill(&w.f, &w.r);
-    for (int tries = 0; !soon_there(file); tries++)
-        assert_true(tries < 12);
-    assert_int_equal(count_children(&child), 1);
-    t_server_go(w.web);
-    expect_end(&w.f, "fill-1", NULL);
-    (void)snprintf(file, sizeof file, "%s/a/file", volume);
-    assert_true(stat(file, &st) == 0 && st.st_size == IMAGE_BYTES);
-    end_test(&w);
-    free(tar.data);
-}
-
 /* As in libdecant, where the host program cannot run as the child. */
-static void runs_the_program_that_is_named(void **state)
+TEST(runs_the_program_that_is_named)
 {
     struct dc_agent *agent = NULL;
     struct dc_err err = {0};
     struct resume_fixture w;
     pid_t child = 0;
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     struct dc_agent_config config = {.node_name = "node-1",
                                      .endpoint = w.f.endpoint,
@@ -331,7 +289,7 @@ static void expect_missing_sandbox(struct agent_fixture *f, const char *missing)
 }
 
 /* The child's program vanishes, then fails before it is ready, and then works again. */
-static void refuses_to_parse_while_the_sandbox_is_broken(void **state)
+TEST(refuses_to_parse_while_the_sandbox_is_broken)
 {
     Decant__V1alpha1__ProbeSourceRequest probe = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     Decant__V1alpha1__LoadObjectRequest load = DECANT__V1ALPHA1__LOAD_OBJECT_REQUEST__INIT;
@@ -339,7 +297,6 @@ static void refuses_to_parse_while_the_sandbox_is_broken(void **state)
     struct dc_err err = {0};
     char program[96];
 
-    (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     (void)snprintf(program, sizeof program, "%s/child", w.f.dir);
     assert_int_equal(symlink(DECANT, program), 0);
@@ -374,25 +331,48 @@ static void refuses_to_parse_while_the_sandbox_is_broken(void **state)
     end_test(&w);
 }
 
+TEST(unpacks_an_archive_in_a_child)
+{
+    struct resume_fixture w;
+    struct t_tar tar = {0};
+    char volume[96], file[128];
+    struct stat st;
+    pid_t child = 0;
+
+    t_tar_add(&tar, &(struct t_tar_entry){.name = "a/file", .size = IMAGE_BYTES});
+    t_tar_end(&tar);
+    resume_setup(&w, tar.data, tar.len);
+    w.reply[0].hold_after = 2 << 20;
+    (void)snprintf(volume, sizeof volume, "%s/volume", w.f.dir);
+    assert_int_equal(mkdir(volume, 0755), 0);
+    struct dc_work_directory work = DC_NO_WORK_DIRECTORY;
+    assert_int_equal(
+        dc_work_directory_open(&work, volume, w.f.state, "fill-1", &(struct dc_err){0}), 0);
+    (void)snprintf(file, sizeof file, "%s/a/file", work.path);
+    dc_work_directory_close(&work);
+    w.f.local = volume;
+    start_confined(&w, DC_SANDBOXING_AUTO);
+    fill_request(&w.r, "fill-1", 1, false, w.url);
+    w.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;
+    begin_fill(&w.f, &w.r);
+    for (int tries = 0; !soon_there(file); tries++)
+        assert_true(tries < 12);
+    assert_int_equal(count_children(&child), 1);
+    t_server_go(w.web);
+    expect_end(&w.f, "fill-1", NULL);
+    (void)snprintf(file, sizeof file, "%s/a/file", volume);
+    assert_true(stat(file, &st) == 0 && st.st_size == IMAGE_BYTES);
+    end_test(&w);
+    free(tar.data);
+}
+
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(killed_child_ends_its_fill_which_resumes),
-        cmocka_unit_test(stop_leaves_no_child),
-        cmocka_unit_test(sandboxed_fill_obeys_the_address_policy),
-        cmocka_unit_test(keeps_the_budget_of_connections),
-        cmocka_unit_test(sandboxed_probe_describes_the_source),
-        cmocka_unit_test(reads_a_checksum_file_in_a_child),
-        cmocka_unit_test(runs_the_program_that_is_named),
-        cmocka_unit_test(refuses_to_parse_while_the_sandbox_is_broken),
-        cmocka_unit_test(unpacks_an_archive_in_a_child),
-    };
-
     dc_sandboxed_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

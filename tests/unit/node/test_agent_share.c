@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "decant/err.h"
 #include "lib/image.h"
+#include "lib/test.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 #include "sandbox/sandbox.h"
@@ -156,20 +157,18 @@ static void one_download(unsigned gap_ms)
     scene_close(&s);
 }
 
-static void simultaneous_and_staggered_fills_share_a_download(void **state)
+TEST(simultaneous_and_staggered_fills_share_a_download)
 {
-    (void)state;
     one_download(0);
     one_download(50);
 }
 
-static void followers_complete_after_the_leader_is_cancelled(void **state)
+TEST(followers_complete_after_the_leader_is_cancelled)
 {
     struct dc_err err = {0};
     char reads[16] = "";
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10, HELD_AFTER);
     agent_start(&s.f);
     for (int i = 0; i < 4; i++)
@@ -188,11 +187,10 @@ static void followers_complete_after_the_leader_is_cancelled(void **state)
     scene_close(&s);
 }
 
-static void stop_during_a_shared_download_leaves_nothing_attached(void **state)
+TEST(stop_during_a_shared_download_leaves_nothing_attached)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 10, HELD_AFTER);
     agent_start(&s.f);
     for (int i = 0; i < CLAIMS; i++)
@@ -211,11 +209,10 @@ static void stop_during_a_shared_download_leaves_nothing_attached(void **state)
 }
 
 /* Those who share take nothing of the bandwidth: 4 MiB at 2 MiB a second are 2 seconds. */
-static void followers_use_no_bandwidth(void **state)
+TEST(followers_use_no_bandwidth)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 0, 0);
     s.f.bytes_per_s = 2 << 20;
     agent_start(&s.f);
@@ -235,11 +232,10 @@ static void followers_use_no_bandwidth(void **state)
     scene_close(&s);
 }
 
-static void different_rate_limits_do_not_share_a_download(void **state)
+TEST(different_rate_limits_do_not_share_a_download)
 {
     struct scene s;
 
-    (void)state;
     scene_open(&s, 0, 0);
     agent_start(&s.f);
     begin(&s, 0, 4 << 20);
@@ -250,7 +246,7 @@ static void different_rate_limits_do_not_share_a_download(void **state)
     scene_close(&s);
 }
 
-static void namespaces_share_no_child(void **state)
+TEST(namespaces_share_no_child)
 {
     /*
      * The PVCs of caches are all in one namespace, and specify the namespace that they are for.
@@ -260,7 +256,6 @@ static void namespaces_share_no_child(void **state)
     struct scene s;
     char fill[16];
 
-    (void)state;
     scene_open(&s, 20, 0);
     agent_start(&s.f);
     for (int i = 0; i < 4; i++) {
@@ -279,21 +274,13 @@ static void namespaces_share_no_child(void **state)
 int main(int argc, char **argv)
 {
     static const enum dc_sandboxing mode = DC_SANDBOXING_AUTO;
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(simultaneous_and_staggered_fills_share_a_download),
-        cmocka_unit_test(followers_complete_after_the_leader_is_cancelled),
-        cmocka_unit_test(stop_during_a_shared_download_leaves_nothing_attached),
-        cmocka_unit_test(followers_use_no_bandwidth),
-        cmocka_unit_test(different_rate_limits_do_not_share_a_download),
-        cmocka_unit_test(namespaces_share_no_child),
-    };
 
     dc_sandboxed_main(argc, argv, dc_agent_tasks);
     image = t_image_new(IMAGE_BYTES, true);
     dc_rpc_init();
-    int failed = cmocka_run_group_tests_name("agent_share", tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     confinement = &mode; /* this program is the child */
-    failed += cmocka_run_group_tests_name("agent_share, confined", tests, NULL, NULL);
+    failed += t_run_tests(NULL, NULL);
     dc_rpc_exit();
     free(image);
     return failed;

@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define MANY        200
@@ -71,7 +72,7 @@ static void cancel(struct agent_fixture *f, const char *fill, int64_t generation
     free_status(status);
 }
 
-static void fills_beyond_the_limit_wait_in_order(void **state)
+TEST(fills_beyond_the_limit_wait_in_order)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -79,7 +80,6 @@ static void fills_beyond_the_limit_wait_in_order(void **state)
     char hangs[128], ends[128];
     struct agent_fixture f;
 
-    (void)state;
     snprintf(hangs, sizeof hangs, "%s", t_server_url(slow, "/x"));
     snprintf(ends, sizeof ends, "%s", t_server_url(web, "/x"));
     agent_setup(&f);
@@ -109,7 +109,7 @@ static void fills_beyond_the_limit_wait_in_order(void **state)
 }
 
 /* All PVCs are in one namespace, as those of cached volumes are. */
-static void stalled_fills_of_one_tenant_do_not_delay_another(void **state)
+TEST(stalled_fills_of_one_tenant_do_not_delay_another)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
@@ -117,7 +117,6 @@ static void stalled_fills_of_one_tenant_do_not_delay_another(void **state)
     struct agent_fixture f;
     struct fill_request r;
 
-    (void)state;
     agent_setup(&f);
     f.fills_max = 2;
     agent_start(&f);
@@ -139,7 +138,7 @@ static void stalled_fills_of_one_tenant_do_not_delay_another(void **state)
 }
 
 /* Waiting fills end at once with the agent, and the next agent reports them all. */
-static void waiting_fills_end_when_the_agent_stops(void **state)
+TEST(waiting_fills_end_when_the_agent_stops)
 {
     struct t_reply stuck = {.body = image, .len = IMAGE_BYTES, .stall = true};
     struct t_server *slow = t_server_start(&stuck, 1);
@@ -147,7 +146,6 @@ static void waiting_fills_end_when_the_agent_stops(void **state)
     struct agent_fixture f;
     char url[128], name[160];
 
-    (void)state;
     snprintf(url, sizeof url, "%s", t_server_url(slow, "/x"));
     agent_setup(&f);
     f.fills_max = 1;
@@ -197,7 +195,7 @@ static void note_done(void *arg, const struct dc_err *err)
 }
 
 /* All calls are under way before the first is answered. */
-static void many_simultaneous_fills_all_complete(void **state)
+TEST(many_simultaneous_fills_all_complete)
 {
     struct t_reply good = {.body = image, .len = 64 << 10};
     struct t_server *web = t_server_start(&good, 1);
@@ -208,7 +206,6 @@ static void many_simultaneous_fills_all_complete(void **state)
     struct agent_fixture f;
     char url[128];
 
-    (void)state;
     snprintf(url, sizeof url, "%s", t_server_url(web, "/x"));
     agent_setup(&f);
     f.fills_max = 16;
@@ -287,12 +284,11 @@ static enum dc_err_kind put(struct agent_fixture *f, char *upload)
  * An upload without data has no slot, no thread and no attached volume. With data, it queues
  * for a slot, and the sender is told so after a while.
  */
-static void upload_takes_a_slot_only_when_data_arrives(void **state)
+TEST(upload_takes_a_slot_only_when_data_arrives)
 {
     char fill[2][32], name[2][32];
     struct agent_fixture f;
 
-    (void)state;
     agent_setup(&f);
     f.fills_max = 1;
     agent_start(&f);
@@ -333,12 +329,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fills_beyond_the_limit_wait_in_order),
-        cmocka_unit_test(stalled_fills_of_one_tenant_do_not_delay_another),
-        cmocka_unit_test(waiting_fills_end_when_the_agent_stops),
-        cmocka_unit_test(many_simultaneous_fills_all_complete),
-        cmocka_unit_test(upload_takes_a_slot_only_when_data_arrives),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

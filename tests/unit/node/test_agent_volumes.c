@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_agent_volumes.c - a worker with a volume for each of several fills. */
 #include "agent_fixture.h"
+#include "lib/test.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -59,7 +60,7 @@ static void refused(struct scene *s, const char *fill, bool block, enum dc_err_k
         fail_msg("%s: %s", dc_err_name(err.kind), err.msg);
 }
 
-static void worker_populates_a_separate_volume_for_each_fill(void **state)
+TEST(worker_populates_a_separate_volume_for_each_fill)
 {
     static const char *const fills[] = {"fill-1", "fill-2"};
     struct fill_request r;
@@ -67,7 +68,6 @@ static void worker_populates_a_separate_volume_for_each_fill(void **state)
     struct stat st;
     char path[160];
 
-    (void)state;
     up(&s);
     for (size_t i = 0; i < DC_LEN(fills); i++) {
         add_volume(&s, fills[i]);
@@ -86,11 +86,10 @@ static void worker_populates_a_separate_volume_for_each_fill(void **state)
     agent_teardown(&s.f);
 }
 
-static void invalid_requests_are_refused(void **state)
+TEST(invalid_requests_are_refused)
 {
     struct scene s;
 
-    (void)state;
     up(&s);
     add_volume(&s, "fill-1");
     refused(&s, "fill-1", true, DC_BAD_INPUT, "is a directory");
@@ -100,11 +99,10 @@ static void invalid_requests_are_refused(void **state)
 }
 
 /* These options are a fixed fill, a clone source, and serving the volume. */
-static void single_volume_options_are_refused(void **state)
+TEST(single_volume_options_are_refused)
 {
     struct scene s;
 
-    (void)state;
     up(&s);
     for (int i = 0; i < 3; i++) {
         const struct dc_agent_config config = {.node_name = "n",
@@ -126,14 +124,8 @@ static void single_volume_options_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(worker_populates_a_separate_volume_for_each_fill),
-        cmocka_unit_test(invalid_requests_are_refused),
-        cmocka_unit_test(single_volume_options_are_refused),
-    };
-
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -11,6 +11,7 @@
 
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/test.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define MANY        1000
@@ -189,7 +190,7 @@ static void upload(struct agent_fixture *f, int n)
     begin_fill(f, &r);
 }
 
-static void watch_reports_existing_changed_and_released_fills(void **state)
+TEST(watch_reports_existing_changed_and_released_fills)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -197,7 +198,6 @@ static void watch_reports_existing_changed_and_released_fills(void **state)
     struct agent_fixture f;
     const size_t one = 1;
 
-    (void)state;
     agent_setup(&f);
     agent_start(&f);
     import(&f, before, t_server_url(web, "/x"));
@@ -238,7 +238,7 @@ static size_t threads(void)
 }
 
 /* They need no stream, thread, slot or volume, and are reported and cancelled in bulk. */
-static void thousand_waiting_uploads_hold_no_resources(void **state)
+TEST(thousand_waiting_uploads_hold_no_resources)
 {
     struct t_reply good = {.body = image, .len = IMAGE_BYTES};
     struct t_server *web = t_server_start(&good, 1);
@@ -247,7 +247,6 @@ static void thousand_waiting_uploads_hold_no_resources(void **state)
     struct agent_fixture f;
     struct dc_err err = {0};
 
-    (void)state;
     agent_setup(&f);
     f.fills_max = 1;
     agent_start(&f);
@@ -298,9 +297,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(watch_reports_existing_changed_and_released_fills),
-        cmocka_unit_test(thousand_waiting_uploads_hold_no_resources),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

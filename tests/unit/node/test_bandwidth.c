@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_bandwidth.c - how a bandwidth is shared. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/fill/fill.h"
 
 static const struct {
@@ -33,9 +27,8 @@ static const struct {
     {"the largest limit", UINT64_MAX, 2, {UINT64_MAX, 0}, UINT64_MAX / 2},
 };
 
-static void fair_share_respects_individual_limits(void **state)
+TEST(fair_share_respects_individual_limits)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         uint64_t level =
             dc_bandwidth_compute_fair_share(cases[i].total, cases[i].own, cases[i].n);
@@ -45,12 +38,11 @@ static void fair_share_respects_individual_limits(void **state)
     }
 }
 
-static void shares_change_as_fills_join_and_leave(void **state)
+TEST(shares_change_as_fills_join_and_leave)
 {
     struct dc_bandwidth_share a = {0}, b = {.own_limit = 10}, c = {0};
     struct dc_bandwidth l;
 
-    (void)state;
     dc_bandwidth_init(&l, 100, 0);
     dc_bandwidth_join(&l, &a);
     assert_int_equal(dc_bandwidth_get_share(&l, &a), 100);
@@ -70,14 +62,13 @@ static void shares_change_as_fills_join_and_leave(void **state)
     dc_bandwidth_done(&l);
 }
 
-static void namespaces_get_equal_shares(void **state)
+TEST(namespaces_get_equal_shares)
 {
     struct dc_bandwidth_share many[5],
         b = {.tenant = "b"},
         slow[2] = {{.tenant = "c", .own_limit = 4}, {.tenant = "c", .own_limit = 6}};
     struct dc_bandwidth l;
 
-    (void)state;
     dc_bandwidth_init(&l, 110, 0);
     for (size_t i = 0; i < DC_LEN(many); i++) {
         many[i] = (struct dc_bandwidth_share){.tenant = "a"};
@@ -93,12 +84,11 @@ static void namespaces_get_equal_shares(void **state)
     dc_bandwidth_done(&l);
 }
 
-static void only_own_limits_apply_without_a_total(void **state)
+TEST(only_own_limits_apply_without_a_total)
 {
     struct dc_bandwidth_share a = {0}, b = {.own_limit = 10};
     struct dc_bandwidth l;
 
-    (void)state;
     dc_bandwidth_init(&l, 0, 0);
     dc_bandwidth_join(&l, &a);
     dc_bandwidth_join(&l, &b);
@@ -107,12 +97,11 @@ static void only_own_limits_apply_without_a_total(void **state)
     dc_bandwidth_done(&l);
 }
 
-static void connections_are_divided_among_fills_and_pushes(void **state)
+TEST(connections_are_divided_among_fills_and_pushes)
 {
     struct dc_bandwidth_share a = {0}, b = {0}, push = {0}, second = {0};
     struct dc_bandwidth l;
 
-    (void)state;
     dc_bandwidth_init(&l, 1200, 40);
     dc_bandwidth_join(&l, &a);
     assert_int_equal(dc_bandwidth_get_connections(&l), 40);
@@ -133,16 +122,4 @@ static void connections_are_divided_among_fills_and_pushes(void **state)
     assert_int_equal(dc_bandwidth_join_push(&l, &push), 1);
     assert_int_equal(dc_bandwidth_get_connections(&l), 1);
     dc_bandwidth_done(&l);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fair_share_respects_individual_limits),
-        cmocka_unit_test(shares_change_as_fills_join_and_leave),
-        cmocka_unit_test(namespaces_get_equal_shares),
-        cmocka_unit_test(only_own_limits_apply_without_a_total),
-        cmocka_unit_test(connections_are_divided_among_fills_and_pushes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

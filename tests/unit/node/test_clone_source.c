@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/node/test_clone_source.c - the volume that is copied: a disk in a file system, and who wrote it. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "node/agent.h"
 
 static void put(const char *dir, const char *name)
@@ -46,13 +41,12 @@ static void no_disk(const char *dir, const char *why)
     assert_null(path);
 }
 
-static void source_must_contain_a_regular_disk_img(void **state)
+TEST(source_must_contain_a_regular_disk_img)
 {
     char dir[FIXTURE_DIR], want[FIXTURE_DIR + 16];
     struct dc_err err = {0};
     char *path = NULL;
 
-    (void)state;
     fixture_dir(dir);
     no_disk(dir, "has no disk.img");
     make_dir(dir, "lost+found");
@@ -73,7 +67,7 @@ static void source_must_contain_a_regular_disk_img(void **state)
     fixture_remove(dir);
 }
 
-static void jobs_share_a_source_volume_until_the_last_ends(void **state)
+TEST(jobs_share_a_source_volume_until_the_last_ends)
 {
     static struct dc_agent agent;
     struct dc_journal_record record = {.fill_id = "f-1",
@@ -82,7 +76,6 @@ static void jobs_share_a_source_volume_until_the_last_ends(void **state)
     struct dc_source_volume x = {.device = -1}, y = {.device = -1}, z = {.device = -1};
     struct dc_err err = {0};
 
-    (void)state;
     dc_source_volumes_init(&agent.source_volumes);
     /* Left from before a crash. */
     b.record.source_volume.attach_progress.step = DC_CSI_PUBLISHED;
@@ -103,13 +96,12 @@ static void jobs_share_a_source_volume_until_the_last_ends(void **state)
 }
 
 /* A changed count of written sectors means a write. A device without a count is not checked. */
-static void write_to_the_source_is_detected(void **state)
+TEST(write_to_the_source_is_detected)
 {
     struct dc_job job = {.record.source_volume = {.driver = "d", .volume_id = "v"}};
     struct dc_source_volume o = {.job = &job, .device = -1, .sectors_written = UINT64_MAX};
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_source_volume_check(&o, &err), 0);
     /* Any non-NULL value, since it is not dereferenced. */
     o.use = (struct dc_source_volume_use *)&o;
@@ -118,14 +110,4 @@ static void write_to_the_source_is_detected(void **state)
     assert_int_equal(dc_source_volume_check(&o, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "volume v was modified"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(source_must_contain_a_regular_disk_img),
-        cmocka_unit_test(jobs_share_a_source_volume_until_the_last_ends),
-        cmocka_unit_test(write_to_the_source_is_detected)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

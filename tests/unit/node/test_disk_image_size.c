@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_disk_image_size.c - the arithmetic of file systems and claims. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/volume.h"
 
-static void image_size_follows_the_available_space(void **state)
+TEST(image_size_follows_the_available_space)
 {
     static const struct {
         const char *name;
@@ -32,7 +26,6 @@ static void image_size_follows_the_available_space(void **state)
          18428729675199021056ull},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_image_size s = dc_image_size_of(cases[i].available, cases[i].capacity);
 
@@ -43,7 +36,7 @@ static void image_size_follows_the_available_space(void **state)
     }
 }
 
-static void required_pvc_size_follows_the_image_size(void **state)
+TEST(required_pvc_size_follows_the_image_size)
 {
     static const struct {
         const char *name;
@@ -65,20 +58,10 @@ static void required_pvc_size_follows_the_image_size(void **state)
         {"an empty image", 0, false, 0, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         assert_true(dc_image_get_required_pvc_size(cases[i].image, cases[i].block,
                                                    cases[i].capacity,
                                                    cases[i].max) == cases[i].needed);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(image_size_follows_the_available_space),
-        cmocka_unit_test(required_pvc_size_follows_the_image_size),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

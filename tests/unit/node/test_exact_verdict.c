@@ -1,32 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_exact_verdict.c - whether a copy of files fits, and whether it is exact. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/err.h"
 #include "base/num.h"
 #include "base/volume/empty_tree.h"
+#include "lib/test.h"
 #include "node/clone/exact_verdict.h"
 
 #define GIB(n) ((n)*DC_GIB)
 
-static void only_a_shared_disk_is_watched(void **state)
+TEST(only_a_shared_disk_is_watched)
 {
     struct dc_copy_space space = {.total = GIB(400), .free = GIB(390), .available = GIB(370)};
 
-    (void)state;
     assert_int_equal(dc_get_min_available_bytes(&space), GIB(30));
     space.requested = space.total;
     assert_int_equal(dc_get_min_available_bytes(&space), 0);
 }
 
-static void copy_is_refused_without_enough_space(void **state)
+TEST(copy_is_refused_without_enough_space)
 {
     static const struct {
         /* The fields are needed, requested, shrinks, total, free, available, disk_holes. */
@@ -61,7 +56,6 @@ static void copy_is_refused_without_enough_space(void **state)
         {{10, GIB(8), true, GIB(100), GIB(7), GIB(2), GIB(7)}, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
 
@@ -74,13 +68,12 @@ static void copy_is_refused_without_enough_space(void **state)
     }
 }
 
-static void any_difference_from_the_source_fails_the_copy(void **state)
+TEST(any_difference_from_the_source_fails_the_copy)
 {
     static const char *const words[DC_TREE_ASPECTS] = {"contents", "owners",     "permissions",
                                                        "times",    "hard links", "attributes"};
     const struct dc_tree_summary source = {.entries = 1};
 
-    (void)state;
     for (size_t i = 0; i < DC_TREE_ASPECTS; i++) {
         struct dc_tree_summary copy = source;
         struct dc_err err = {0};
@@ -94,14 +87,13 @@ static void any_difference_from_the_source_fails_the_copy(void **state)
     }
 }
 
-static void equal_summaries_are_not_enough(void **state)
+TEST(equal_summaries_are_not_enough)
 {
     const struct dc_tree_summary unread = {0};
     const struct dc_tree_summary tree = {.entries = 1};
     const struct dc_tree_summary earlier = {.entries = 1, .sums[DC_TREE_TIMES].lo = 1};
     struct dc_err errors[3] = {0};
 
-    (void)state;
     assert_int_equal(dc_judge_exact_copy(&unread, &unread, &unread, "", &errors[0]), -1);
     assert_int_equal(dc_judge_exact_copy(&earlier, &tree, &tree, "", &errors[1]), -1);
     assert_int_equal(errors[1].kind, DC_CHANGED);
@@ -118,7 +110,7 @@ static bool always_continue(void *arg, uint64_t bytes)
     return true;
 }
 
-static void the_controller_knows_the_sum_of_an_empty_volume(void **state)
+TEST(the_controller_knows_the_sum_of_an_empty_volume)
 {
     char directory[] = "/tmp/decant-empty-XXXXXX", sum[DC_CONTENT_SUM_TEXT];
     const struct dc_tree_sum_spec spec = {.directory = mkdtemp(directory),
@@ -127,21 +119,8 @@ static void the_controller_knows_the_sum_of_an_empty_volume(void **state)
                                           .should_continue = always_continue};
     struct dc_tree_summary summary;
 
-    (void)state;
     assert_int_equal(dc_tree_summarise(&spec, &summary, &(struct dc_err){0}), 0);
     assert_int_equal(rmdir(directory), 0);
     dc_tree_summary_write_content_sum(&summary, sum);
     assert_string_equal(sum, DC_EMPTY_TREE_SUM);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copy_is_refused_without_enough_space),
-        cmocka_unit_test(only_a_shared_disk_is_watched),
-        cmocka_unit_test(the_controller_knows_the_sum_of_an_empty_volume),
-        cmocka_unit_test(any_difference_from_the_source_fails_the_copy),
-        cmocka_unit_test(equal_summaries_are_not_enough)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

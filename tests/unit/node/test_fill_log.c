@@ -2,11 +2,7 @@
 /* test_fill_log.c - what is known of fills after a restart, whatever happened to the file. */
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/state/fill_log.h"
 
 static char dir[64], path[96];
@@ -64,7 +59,24 @@ static void write_text(const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void every_field_survives_reopening(void **state)
+static int setup(void **state)
+{
+    (void)state;
+    snprintf(dir, sizeof dir, "/tmp/decant-ledger.XXXXXX");
+    if (!mkdtemp(dir))
+        return -1;
+    snprintf(path, sizeof path, "%s/fills.log", dir);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    (void)unlink(path);
+    return rmdir(dir); /* nothing half-written is left */
+}
+
+TEST_WITH(every_field_survives_reopening, setup, teardown)
 {
     const struct dc_fill_log_entry e = {.fill_id = "a",
                                         .seen = 3,
@@ -90,7 +102,6 @@ static void every_field_survives_reopening(void **state)
     struct seen s;
     struct dc_fill_log *l = reopen(NULL, &s);
 
-    (void)state;
     assert_int_equal(s.n, 0);
     add(l, &e);
     for (int i = 0; i < 2; i++) { /* the second round reads the rewritten file */
@@ -102,7 +113,7 @@ static void every_field_survives_reopening(void **state)
 }
 
 /* Threads write in whatever order. */
-static void order_does_not_matter(void **state)
+TEST_WITH(order_does_not_matter, setup, teardown)
 {
     static const struct dc_fill_log_entry lines[] = {
         {.fill_id = "a", .seen = 1, .claim = "one"},
@@ -114,7 +125,6 @@ static void order_does_not_matter(void **state)
     static const int orders[][DC_LEN(lines)] = {
         {0, 1, 2, 3, 4}, {4, 3, 2, 1, 0}, {2, 0, 3, 1, 4}, {1, 3, 4, 0, 2}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(orders); i++) {
         struct dc_fill_log_entry e = {0};
 
@@ -129,7 +139,7 @@ static void order_does_not_matter(void **state)
     }
 }
 
-static void fill_is_open_until_cancelled_or_closed(void **state)
+TEST_WITH(fill_is_open_until_cancelled_or_closed, setup, teardown)
 {
     static const struct {
         const char *name;
@@ -146,7 +156,6 @@ static void fill_is_open_until_cancelled_or_closed(void **state)
         {"seen again after it was closed", 2, 0, 1, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_fill_log_entry e = {
             .seen = cases[i].seen, .cancelled = cases[i].cancelled, .closed = cases[i].closed};
@@ -156,11 +165,10 @@ static void fill_is_open_until_cancelled_or_closed(void **state)
     }
 }
 
-static void damaged_lines_are_skipped(void **state)
+TEST_WITH(damaged_lines_are_skipped, setup, teardown)
 {
     struct seen s;
 
-    (void)state;
     write_text("{\"fill\":\"a\",\"seen\":1}\n"
                "nonsense\n"
                "\n"
@@ -183,14 +191,13 @@ static void damaged_lines_are_skipped(void **state)
     dc_fill_log_free(l);
 }
 
-static void log_keeps_only_the_latest_fills(void **state)
+TEST_WITH(log_keeps_only_the_latest_fills, setup, teardown)
 {
     struct dc_fill_log_entry e = {.fill_id = "kept", .seen = 7};
     struct seen s;
     struct stat st;
     FILE *f = fopen(path, "we");
 
-    (void)state;
     assert_non_null(f);
     fprintf(f, "{\"fill\":\"kept\",\"seen\":6}\n");
     for (int i = 0; i < DC_FILL_LOG_FILLS_MAX + 100; i++)
@@ -210,7 +217,7 @@ static void log_keeps_only_the_latest_fills(void **state)
     dc_fill_log_free(l);
 }
 
-static void full_disk_leaves_no_partial_line(void **state)
+TEST_WITH(full_disk_leaves_no_partial_line, setup, teardown)
 {
     const struct dc_fill_log_entry first = {.fill_id = "a", .seen = 1};
     const struct dc_fill_log_entry more = {.fill_id = "a", .seen = 2, .claim = "a longer one"};
@@ -220,7 +227,6 @@ static void full_disk_leaves_no_partial_line(void **state)
     struct dc_err err = {0};
     struct dc_fill_log *l = reopen(NULL, &s);
 
-    (void)state;
     add(l, &first);
     assert_int_equal(stat(path, &st), 0);
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &old), 0);
@@ -239,13 +245,12 @@ static void full_disk_leaves_no_partial_line(void **state)
     dc_fill_log_free(l);
 }
 
-static void unreadable_log_is_reported(void **state)
+TEST_WITH(unreadable_log_is_reported, setup, teardown)
 {
     struct dc_fill_log *l = NULL;
     struct dc_err err = {0};
     struct seen s = {0};
 
-    (void)state;
     assert_int_equal(mkdir(path, 0700), 0);
     assert_int_equal(dc_fill_log_open(dir, note, &s, &l, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
@@ -275,13 +280,12 @@ static void *write_many(void *arg)
     return NULL;
 }
 
-static void concurrent_writers_lose_nothing(void **state)
+TEST_WITH(concurrent_writers_lose_nothing, setup, teardown)
 {
     pthread_t threads[WRITERS];
     struct seen s;
     struct dc_fill_log *l = reopen(NULL, &s);
 
-    (void)state;
     for (int i = 0; i < WRITERS; i++)
         assert_int_equal(pthread_create(&threads[i], NULL, write_many, l), 0);
     for (int i = 0; i < WRITERS; i++) {
@@ -294,38 +298,4 @@ static void concurrent_writers_lose_nothing(void **state)
     assert_int_equal(s.n, 1);
     assert_int_equal(s.v[0].seen, EACH);
     dc_fill_log_free(l);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    snprintf(dir, sizeof dir, "/tmp/decant-ledger.XXXXXX");
-    if (!mkdtemp(dir))
-        return -1;
-    snprintf(path, sizeof path, "%s/fills.log", dir);
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    (void)unlink(path);
-    return rmdir(dir); /* nothing half-written is left */
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(every_field_survives_reopening),
-        TEST(order_does_not_matter),
-        TEST(fill_is_open_until_cancelled_or_closed),
-        TEST(damaged_lines_are_skipped),
-        TEST(log_keeps_only_the_latest_fills),
-        TEST(full_disk_leaves_no_partial_line),
-        TEST(unreadable_log_is_reported),
-        TEST(concurrent_writers_lose_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 /*
  * test_fill_table.c - admission to volumes: every order of calls that could allow two writers.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/jobs/table.h"
 
 static struct dc_job *job_of(const char *ns, const char *fill, int64_t generation,
@@ -188,9 +183,8 @@ static const struct {
       {START, "a", 3, "v", DC_ADMIT_NEW, DC_OK}}},
 };
 
-static void call_sequences_give_the_expected_admissions(void **state)
+TEST(call_sequences_give_the_expected_admissions)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(stories); i++) {
         struct dc_err err = {0};
         struct dc_table *t;
@@ -225,12 +219,11 @@ static unsigned fit(struct dc_table *t, const char *ns, bool upload)
     }
 }
 
-static void one_namespace_cannot_exhaust_the_table(void **state)
+TEST(one_namespace_cannot_exhaust_the_table)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     assert_int_equal(fit(t, "greedy", true), DC_TABLE_UPLOADS_MAX / 2);
     assert_true(DC_TABLE_UPLOADS_MAX / 2 >= 1000);
@@ -249,14 +242,13 @@ static void one_namespace_cannot_exhaust_the_table(void **state)
     dc_table_free(t);
 }
 
-static void oldest_unreleased_fills_are_forgotten(void **state)
+TEST(oldest_unreleased_fills_are_forgotten)
 {
     struct dc_err err = {0};
     struct dc_job *list[1024], *found;
     struct dc_table *t;
     char name[16];
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     for (int i = 0; i < 300; i++) {
         snprintf(name, sizeof name, "f%d", i);
@@ -275,14 +267,13 @@ static void oldest_unreleased_fills_are_forgotten(void **state)
 }
 
 /* Only unreleased fills count towards the limit. */
-static void released_do_not_count(void **state)
+TEST(released_do_not_count)
 {
     struct dc_err err = {0};
     struct dc_job *list[64];
     struct dc_table *t;
     char name[16];
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     for (int i = 0; i < 300; i++) {
         snprintf(name, sizeof name, "f%d", i);
@@ -299,13 +290,12 @@ static void released_do_not_count(void **state)
 }
 
 /* A released fill that is still attached blocks its volume, but is not listed. */
-static void released_is_not_shown(void **state)
+TEST(released_is_not_shown)
 {
     struct dc_err err = {0};
     struct dc_job *list[4];
     struct dc_table *t;
 
-    (void)state;
     for (int told = 0; told < 2; told++) {
         assert_int_equal(dc_table_new(&t, &err), 0);
         if (!told) /* the fill log has it, but not as open */
@@ -323,14 +313,13 @@ static void released_is_not_shown(void **state)
     }
 }
 
-static void interrupted_fill_is_listed_until_released(void **state)
+TEST(interrupted_fill_is_listed_until_released)
 {
     const struct dc_job_status ended = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
     struct dc_job_status v;
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     for (int i = 0; i < 3; i++) {
         static const char *const names[] = {"detached", "attached", "ended"};
@@ -368,13 +357,12 @@ static void interrupted_fill_is_listed_until_released(void **state)
     dc_table_free(t);
 }
 
-static void volume_ids_are_separate_for_each_driver(void **state)
+TEST(volume_ids_are_separate_for_each_driver)
 {
     struct dc_err err = {0};
     struct dc_job *other = NULL, *mine = job("a", 1, "v"), *theirs = job("b", 1, "v");
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     memcpy(theirs->record.driver, "e", sizeof "e");
     assert_int_equal(dc_table_admit(t, mine, &other, &err), DC_ADMIT_NEW);
@@ -384,14 +372,13 @@ static void volume_ids_are_separate_for_each_driver(void **state)
     dc_table_free(t);
 }
 
-static void least_recently_used_fences_are_forgotten(void **state)
+TEST(least_recently_used_fences_are_forgotten)
 {
     struct dc_err err = {0};
     struct dc_table *t;
     struct dc_job *none;
     char name[16];
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     dc_table_restore_fence(t, "kept", 7, 0);
     for (int i = 0; i < DC_FENCES_MAX + 10; i++) {
@@ -405,7 +392,7 @@ static void least_recently_used_fences_are_forgotten(void **state)
     dc_table_free(t);
 }
 
-static void status_follows_progress_and_result(void **state)
+TEST(status_follows_progress_and_result)
 {
     const struct dc_fill_progress p = {.state = DC_FILL_FLUSHING, .durable = 5};
     const struct dc_err ok = {0};
@@ -413,7 +400,6 @@ static void status_follows_progress_and_result(void **state)
     struct dc_job_status v;
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     take_step(t, &(struct step){START, "a", 1, "v", DC_ADMIT_NEW, DC_OK});
     struct dc_job *a = dc_table_find(t, "a");
@@ -437,7 +423,7 @@ static void status_follows_progress_and_result(void **state)
  * An interrupted fill carries no more information than an unknown one, so completed fills are
  * kept instead.
  */
-static void interrupted_fills_are_evicted_first(void **state)
+TEST(interrupted_fills_are_evicted_first)
 {
     const struct dc_job_status done = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
@@ -445,7 +431,6 @@ static void interrupted_fills_are_evicted_first(void **state)
     struct dc_table *t;
     char name[16];
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     for (int i = 0; i < 1000; i++) {
         snprintf(name, sizeof name, "f%d", i);
@@ -463,7 +448,7 @@ static void interrupted_fills_are_evicted_first(void **state)
     dc_table_free(t);
 }
 
-static void only_failed_or_interrupted_work_is_unfinished(void **state)
+TEST(only_failed_or_interrupted_work_is_unfinished)
 {
     enum { RUNS = -1 };
     static const struct {
@@ -484,7 +469,6 @@ static void only_failed_or_interrupted_work_is_unfinished(void **state)
         {"unreadable clone source", DC_JOB_CLONE_SOURCE, false, DC_DEVICE, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_job *tested = job("a", 1, "v"), *done = job("b", 1, "w"), *other = NULL;
         struct dc_err err = {0};
@@ -507,22 +491,4 @@ static void only_failed_or_interrupted_work_is_unfinished(void **state)
             dc_job_end(t, tested, &err);
         dc_table_free(t);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(interrupted_fills_are_evicted_first),
-        cmocka_unit_test(call_sequences_give_the_expected_admissions),
-        cmocka_unit_test(one_namespace_cannot_exhaust_the_table),
-        cmocka_unit_test(oldest_unreleased_fills_are_forgotten),
-        cmocka_unit_test(released_do_not_count),
-        cmocka_unit_test(released_is_not_shown),
-        cmocka_unit_test(interrupted_fill_is_listed_until_released),
-        cmocka_unit_test(volume_ids_are_separate_for_each_driver),
-        cmocka_unit_test(least_recently_used_fences_are_forgotten),
-        cmocka_unit_test(status_follows_progress_and_result),
-        cmocka_unit_test(only_failed_or_interrupted_work_is_unfinished),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_handover_log.c - handovers are found again after a torn line and after a rotation. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/system/files.h"
+#include "lib/test.h"
 #include "node/state/handover_log.h"
 
 static char dir[64], path[96];
@@ -32,42 +27,6 @@ static void expect_claim(const char *key, const char *claim)
     assert_string_equal(dc_json_text_or_empty(json_object_get(wanted, key), "claim"), claim);
 }
 
-static void log_survives_a_torn_line(void **state)
-{
-    (void)state;
-    expect_claim("a", "");
-    add_handover("a", "app/torn");
-    assert_int_equal(truncate(path, 15), 0);
-    add_handover("b", "app/whole");
-    expect_claim("a", "");
-    expect_claim("b", "app/whole");
-}
-
-static void keeps_one_full_log(void **state)
-{
-    (void)state;
-    add_handover("a", "app/old");
-    add_handover("b", "app/first");
-    assert_int_equal(truncate(path, DC_HANDOVER_LOG_BYTES), 0);
-    add_handover("b", "app/second");
-    expect_claim("a", "app/old");
-    expect_claim("b", "app/second");
-    assert_int_equal(truncate(path, DC_HANDOVER_LOG_BYTES), 0);
-    add_handover("c", "app/new");
-    expect_claim("a", "");
-    expect_claim("b", "app/second");
-}
-
-static void unreadable_log_is_reported(void **state)
-{
-    dc_autojson json_t *wanted = json_pack("{sn}", "a");
-
-    (void)state;
-    assert_int_equal(symlink(".", path), 0);
-    assert_int_equal(dc_handover_log_find(dir, wanted, &(struct dc_err){0}), -1);
-    assert_int_equal(dc_handover_log_add(dir, wanted, &(struct dc_err){0}), -1);
-}
-
 static int create_dir(void **state)
 {
     (void)state;
@@ -85,13 +44,35 @@ static int remove_dir(void **state)
     return dc_dir_erase(parent, dir, &(struct dc_err){0});
 }
 
-int main(void)
+TEST_WITH(log_survives_a_torn_line, create_dir, remove_dir)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(log_survives_a_torn_line, create_dir, remove_dir),
-        cmocka_unit_test_setup_teardown(keeps_one_full_log, create_dir, remove_dir),
-        cmocka_unit_test_setup_teardown(unreadable_log_is_reported, create_dir, remove_dir),
-    };
+    expect_claim("a", "");
+    add_handover("a", "app/torn");
+    assert_int_equal(truncate(path, 15), 0);
+    add_handover("b", "app/whole");
+    expect_claim("a", "");
+    expect_claim("b", "app/whole");
+}
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+TEST_WITH(keeps_one_full_log, create_dir, remove_dir)
+{
+    add_handover("a", "app/old");
+    add_handover("b", "app/first");
+    assert_int_equal(truncate(path, DC_HANDOVER_LOG_BYTES), 0);
+    add_handover("b", "app/second");
+    expect_claim("a", "app/old");
+    expect_claim("b", "app/second");
+    assert_int_equal(truncate(path, DC_HANDOVER_LOG_BYTES), 0);
+    add_handover("c", "app/new");
+    expect_claim("a", "");
+    expect_claim("b", "app/second");
+}
+
+TEST_WITH(unreadable_log_is_reported, create_dir, remove_dir)
+{
+    dc_autojson json_t *wanted = json_pack("{sn}", "a");
+
+    assert_int_equal(symlink(".", path), 0);
+    assert_int_equal(dc_handover_log_find(dir, wanted, &(struct dc_err){0}), -1);
+    assert_int_equal(dc_handover_log_add(dir, wanted, &(struct dc_err){0}), -1);
 }

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_journal.c - records that survive, records that are damaged. */
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "node/state/journal.h"
 
 struct found {
@@ -75,7 +70,7 @@ static void write_text(const char *dir, const char *name, const char *text)
     fclose(f);
 }
 
-static void records_are_saved_loaded_and_removed(void **state)
+TEST_WITH(records_are_saved_loaded_and_removed, setup, teardown)
 {
     struct dc_journal_record second = sample;
     struct dc_err err = {0};
@@ -113,7 +108,7 @@ static void records_are_saved_loaded_and_removed(void **state)
     assert_int_equal(f.n, 0);
 }
 
-static void record_includes_the_source_volume(void **state)
+TEST_WITH(record_includes_the_source_volume, setup, teardown)
 {
     struct dc_journal_record r = sample;
     struct dc_err err = {0};
@@ -141,7 +136,7 @@ static void record_includes_the_source_volume(void **state)
 /*
  * Each is logged once, and does not stop the others from loading. Temporary files are ignored.
  */
-static void damaged_records_are_set_aside(void **state)
+TEST_WITH(damaged_records_are_set_aside, setup, teardown)
 {
     static const char *const texts[] = {
         "",
@@ -192,7 +187,7 @@ static void damaged_records_are_set_aside(void **state)
 }
 
 /* The record of an older agent has no step, so every step may have happened. */
-static void attach_steps_survive_saving(void **state)
+TEST_WITH(attach_steps_survive_saving, setup, teardown)
 {
     struct dc_journal_record r = sample;
     struct dc_err err = {0};
@@ -215,7 +210,7 @@ static void attach_steps_survive_saving(void **state)
     assert_int_equal(f.last.attach_progress.staging, DC_CSI_STAGING_UNKNOWN);
 }
 
-static void pipe_or_directory_does_not_block_loading(void **state)
+TEST_WITH(pipe_or_directory_does_not_block_loading, setup, teardown)
 {
     struct dc_err err = {0};
     struct found f = {0};
@@ -247,7 +242,7 @@ static int save_on_full_disk(const char *dir, const struct dc_journal_record *r,
     return rc;
 }
 
-static void failed_save_keeps_the_previous_record(void **state)
+TEST_WITH(failed_save_keeps_the_previous_record, setup, teardown)
 {
     struct dc_journal_record next = sample;
     struct dc_err err = {0};
@@ -268,12 +263,11 @@ static void failed_save_keeps_the_previous_record(void **state)
     assert_memory_equal(&f.last, &sample, sizeof sample);
 }
 
-static void missing_directory_is_reported(void **state)
+TEST(missing_directory_is_reported)
 {
     struct dc_err save = {0}, load = {0}, open = {0};
     int lock;
 
-    (void)state;
     assert_int_equal(dc_journal_save("/nonexistent", &sample, &save), -1);
     assert_int_equal(save.kind, DC_DEVICE);
     assert_int_equal(dc_journal_load("/nonexistent", take, NULL, &load), -1);
@@ -293,7 +287,7 @@ static void age(const char *dir, const char *name, unsigned days)
 }
 
 /* Temporary files are removed too. Records and recent files stay. */
-static void old_progress_files_are_removed(void **state)
+TEST_WITH(old_progress_files_are_removed, setup, teardown)
 {
     static const struct {
         const char *name;
@@ -332,7 +326,7 @@ static void old_progress_files_are_removed(void **state)
     assert_int_equal(err.kind, DC_DEVICE);
 }
 
-static void progress_file_is_removed_on_request(void **state)
+TEST_WITH(progress_file_is_removed_on_request, setup, teardown)
 {
     struct dc_err err = {0};
     char *path = dc_progress_path(*state, "f-1");
@@ -352,7 +346,7 @@ static void progress_file_is_removed_on_request(void **state)
     free(path);
 }
 
-static void fill_ids_are_validated(void **state)
+TEST(fill_ids_are_validated)
 {
     static const struct {
         const char *id;
@@ -370,25 +364,6 @@ static void fill_ids_are_validated(void **state)
         {"01234567890123456789012345678901234567890123456789012345678901234", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         assert_int_equal(dc_fill_id_valid(cases[i].id), cases[i].valid);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(records_are_saved_loaded_and_removed, setup, teardown),
-        cmocka_unit_test_setup_teardown(record_includes_the_source_volume, setup, teardown),
-        cmocka_unit_test_setup_teardown(damaged_records_are_set_aside, setup, teardown),
-        cmocka_unit_test_setup_teardown(attach_steps_survive_saving, setup, teardown),
-        cmocka_unit_test_setup_teardown(pipe_or_directory_does_not_block_loading, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(failed_save_keeps_the_previous_record, setup, teardown),
-        cmocka_unit_test(missing_directory_is_reported),
-        cmocka_unit_test_setup_teardown(old_progress_files_are_removed, setup, teardown),
-        cmocka_unit_test_setup_teardown(progress_file_is_removed_on_request, setup, teardown),
-        cmocka_unit_test(fill_ids_are_validated),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

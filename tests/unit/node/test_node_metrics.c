@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_node_metrics.c - how progress becomes counters, also when a fill starts over. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 #include "node/jobs/table.h"
 #include "node/metrics.h"
 
@@ -58,7 +53,7 @@ static void expect_bytes(struct counted *c, const char *kind, unsigned long long
     expect(c, line);
 }
 
-static void progress_adds_to_the_byte_counters(void **state)
+TEST(progress_adds_to_the_byte_counters)
 {
     static const struct {
         const char *name;
@@ -80,7 +75,6 @@ static void progress_adds_to_the_byte_counters(void **state)
     struct counted c = begin();
     struct dc_fill_progress before = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(steps); i++) {
         struct dc_fill_progress now = {.pulled = steps[i].pulled,
                                        .durable = steps[i].durable,
@@ -103,13 +97,12 @@ static void progress_adds_to_the_byte_counters(void **state)
     end(&c);
 }
 
-static void last_used_io_engine_is_reported(void **state)
+TEST(last_used_io_engine_is_reported)
 {
     struct counted c = begin();
     struct dc_fill_progress none = {0}, uring = {.engine = "uring"},
                             threads = {.engine = "threads"};
 
-    (void)state;
     dc_node_metrics_progress(c.m, &none, &uring);
     expect(&c, "decant_node_io_engine{engine=\"io_uring\"} 1");
     dc_node_metrics_progress(c.m, &none, &none); /* a fill that has not opened its target */
@@ -120,12 +113,11 @@ static void last_used_io_engine_is_reported(void **state)
     end(&c);
 }
 
-static void shared_fill_is_counted_once(void **state)
+TEST(shared_fill_is_counted_once)
 {
     struct counted c = begin();
     struct dc_fill_progress own = {0}, other = {.shared_with = "fill-1"};
 
-    (void)state;
     dc_node_metrics_progress(c.m, &own, &own);
     expect(&c, "decant_node_shared_fills_total 0");
     dc_node_metrics_progress(c.m, &own, &other);
@@ -135,7 +127,7 @@ static void shared_fill_is_counted_once(void **state)
     end(&c);
 }
 
-static void ended_fills_are_counted_by_result(void **state)
+TEST(ended_fills_are_counted_by_result)
 {
     static const enum dc_err_kind kinds[] = {
 #define X(name, grpc, retry, reason) DC_##name,
@@ -145,7 +137,6 @@ static void ended_fills_are_counted_by_result(void **state)
     struct counted c = begin();
     char line[128];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         dc_node_metrics_ended(c.m, kinds[i], 1000);
         snprintf(line, sizeof line, "decant_node_fills_total{result=\"%s\",reason=\"%s\"} 1",
@@ -161,11 +152,10 @@ static void ended_fills_are_counted_by_result(void **state)
     end(&c);
 }
 
-static void csi_calls_are_timed_by_method_and_code(void **state)
+TEST(csi_calls_are_timed_by_method_and_code)
 {
     struct counted c = begin();
 
-    (void)state;
     dc_node_metrics_csi(c.m, "NodeStageVolume", 0, 7 * DC_NS_PER_MS);
     dc_node_metrics_csi(c.m, "NodeStageVolume", 16, 200 * DC_NS_PER_S);
     dc_node_metrics_csi(c.m, "NodeStageVolume", 17, 1);
@@ -180,11 +170,10 @@ static void csi_calls_are_timed_by_method_and_code(void **state)
 }
 
 /* Fails each allocation in turn. LeakSanitizer checks for leaks. */
-static void every_failed_allocation_is_handled(void **state)
+TEST(every_failed_allocation_is_handled)
 {
     bool fired = true;
 
-    (void)state;
     for (long nth = 0; fired; nth++) {
         struct dc_node_metrics *m = NULL;
         struct dc_err err = {0};
@@ -198,11 +187,10 @@ static void every_failed_allocation_is_handled(void **state)
     }
 }
 
-static void calls_without_metrics_do_nothing(void **state)
+TEST(calls_without_metrics_do_nothing)
 {
     struct dc_fill_progress p = {.pulled = 1};
 
-    (void)state;
     dc_node_metrics_progress(NULL, &p, &p);
     dc_node_metrics_ended(NULL, DC_OK, 1);
     dc_node_metrics_csi(NULL, "x", 0, 1);
@@ -223,13 +211,12 @@ static int print_page(void)
 }
 
 /* An export's digest shares its memory with a fill's connection count. */
-static void exports_have_no_connections(void **state)
+TEST(exports_have_no_connections)
 {
     struct counted c = begin();
     struct dc_job export = {.kind = DC_JOB_EXPORT};
     struct dc_job fill = {.kind = DC_JOB_FILL, .next = &export};
 
-    (void)state;
     fill.status.phase = export.status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
     fill.status.progress.connections = 3;
     (void)snprintf(export.status.export.digest, DC_DIGEST_TEXT, "sha256:%064d", 0);
@@ -241,18 +228,7 @@ static void exports_have_no_connections(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(progress_adds_to_the_byte_counters),
-        cmocka_unit_test(last_used_io_engine_is_reported),
-        cmocka_unit_test(shared_fill_is_counted_once),
-        cmocka_unit_test(ended_fills_are_counted_by_result),
-        cmocka_unit_test(csi_calls_are_timed_by_method_and_code),
-        cmocka_unit_test(every_failed_allocation_is_handled),
-        cmocka_unit_test(calls_without_metrics_do_nothing),
-        cmocka_unit_test(exports_have_no_connections),
-    };
-
     if (argc > 1 && strcmp(argv[1], "--page") == 0)
         return print_page();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -2,15 +2,10 @@
 /*
  * unit/node/test_node_request.c - every field of StartFill reaches the driver and the engine.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "node/request.h"
 
 static char *text(const char *s)
@@ -34,7 +29,7 @@ static void assert_pair(struct dc_kvs list, const char *key, const char *value)
     assert_string_equal(list.v[0].value, value);
 }
 
-static void request_keeps_every_field(void **state)
+TEST(request_keeps_every_field)
 {
     Decant__V1alpha1__StartFillRequest msg = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
     Decant__V1alpha1__Volume volume = DECANT__V1ALPHA1__VOLUME__INIT;
@@ -49,7 +44,6 @@ static void request_keeps_every_field(void **state)
     ENTRY(PublishSecrets, d, publish_secrets, "4");
     ENTRY(PodInfo, e, pod_info, "5");
 
-    (void)state;
     http.url = text("http://h/");
     http.user = text("me");
     http.password = text("secret");
@@ -98,7 +92,7 @@ static void request_keeps_every_field(void **state)
     dc_request_free(r);
 }
 
-static void nbd_url_is_accepted_unless_it_is_a_unix_socket(void **state)
+TEST(nbd_url_is_accepted_unless_it_is_a_unix_socket)
 {
     static const struct {
         const char *url;
@@ -108,7 +102,6 @@ static void nbd_url_is_accepted_unless_it_is_a_unix_socket(void **state)
                 {"nbd+unix:///a?socket=/run/secret", DC_BAD_INPUT}, /* of the node */
                 {"nbd://", DC_BAD_INPUT}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
         Decant__V1alpha1__HttpSource from = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
@@ -129,7 +122,7 @@ static void nbd_url_is_accepted_unless_it_is_a_unix_socket(void **state)
 }
 
 /* A key beside the url that older agents read would be ignored there. */
-static void a_key_goes_with_its_own_url(void **state)
+TEST(a_key_goes_with_its_own_url)
 {
     static const char key[] =
         "AGE-SECRET-KEY-1LKK3PLDV888RVC8YF8S5VAM33YS4J4G76XMHW5VPYNCCNLCLKWHSHY7WWC";
@@ -144,7 +137,6 @@ static void a_key_goes_with_its_own_url(void **state)
                 {"nbd://h/a", "http://h/a", "", DC_BAD_INPUT},
                 {"http://h/a", "http://h/a", key, DC_BAD_INPUT}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
         Decant__V1alpha1__HttpSource from = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
@@ -168,7 +160,7 @@ static void a_key_goes_with_its_own_url(void **state)
     }
 }
 
-static void registry_source_is_converted_or_refused(void **state)
+TEST(registry_source_is_converted_or_refused)
 {
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__RegistrySource from = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
@@ -176,7 +168,6 @@ static void registry_source_is_converted_or_refused(void **state)
     const char **headers = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
     source.registry = &from;
     from.image = text("docker://r.example/a:1?platform=linux/arm64&tls=on");
@@ -243,13 +234,12 @@ static void refused(const struct copy *c, bool local, const char *why)
     assert_null(r);
 }
 
-static void clone_request_is_converted_or_refused(void **state)
+TEST(clone_request_is_converted_or_refused)
 {
     struct dc_request *r = NULL;
     struct dc_err err = {0};
     struct copy c;
 
-    (void)state;
     copy_init(&c);
     assert_int_equal(dc_request_new(&c.msg, false, &r, &err), 0);
     assert_string_equal(r->volume.volume_id, "to");
@@ -282,7 +272,7 @@ static void clone_request_is_converted_or_refused(void **state)
     refused(&c, false, "contentType kubevirt");
 }
 
-static void single_request_url_excludes_the_ordinary_url(void **state)
+TEST(single_request_url_excludes_the_ordinary_url)
 {
     const Decant__V1alpha1__ContentType disk = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
@@ -291,7 +281,6 @@ static void single_request_url_excludes_the_ordinary_url(void **state)
     const char **headers = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     source.http = &http;
     http.single_request_url = text("http://h/once");
@@ -303,17 +292,4 @@ static void single_request_url_excludes_the_ordinary_url(void **state)
     http.url = text("http://h/other");
     assert_int_equal(dc_request_source(&source, disk, &spec, &headers, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(request_keeps_every_field),
-        cmocka_unit_test(nbd_url_is_accepted_unless_it_is_a_unix_socket),
-        cmocka_unit_test(registry_source_is_converted_or_refused),
-        cmocka_unit_test(clone_request_is_converted_or_refused),
-        cmocka_unit_test(a_key_goes_with_its_own_url),
-        cmocka_unit_test(single_request_url_excludes_the_ordinary_url)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

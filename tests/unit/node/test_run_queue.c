@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_run_queue.c - which fill runs next, and which ends before its turn. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "node/jobs/call_slots.h"
 #include "node/jobs/run_queue.h"
 
@@ -69,7 +64,7 @@ static void expect_turn(struct dc_table *t, enum dc_queue_action turn, const cha
     dc_job_unref(t, next);
 }
 
-static void jobs_run_in_the_order_of_queueing(void **state)
+TEST(jobs_run_in_the_order_of_queueing)
 {
     static const char *const names[] = {"a", "b", "c", "d", "e"};
     static const char *const queued[] = {"b", "a", "c", "d", "e"};
@@ -79,7 +74,6 @@ static void jobs_run_in_the_order_of_queueing(void **state)
     struct dc_job *next;
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 2;
     t->memory.single_tenant = true;
@@ -116,7 +110,7 @@ static void jobs_run_in_the_order_of_queueing(void **state)
 }
 
 /* A namespace with one fill does not wait for all those of another one; within one they keep their order. */
-static void namespaces_take_turns(void **state)
+TEST(namespaces_take_turns)
 {
     static const char *const come[] = {"a/1", "a/2", "a/3", "a/4", "b/1", "b/2", "c/1"};
     static const char *const go[] = {"a/1", "b/1", "c/1", "a/2", "b/2"};
@@ -125,7 +119,6 @@ static void namespaces_take_turns(void **state)
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 1;
     for (size_t i = 0; i < DC_LEN(come); i++) {
@@ -147,12 +140,11 @@ static void namespaces_take_turns(void **state)
 }
 
 /* Those that were cancelled before their turn do not count against their namespace. */
-static void cancelled_fill_does_not_use_its_namespaces_turn(void **state)
+TEST(cancelled_fill_does_not_use_its_namespaces_turn)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 1;
     for (int i = 0; i < 5; i++) {
@@ -188,7 +180,7 @@ static void cancelled_fill_does_not_use_its_namespaces_turn(void **state)
 }
 
 /* Its first bytes queue it behind the other fills. */
-static void upload_without_data_takes_no_slot(void **state)
+TEST(upload_without_data_takes_no_slot)
 {
     /* A dummy that is not dereferenced. */
     struct dc_request *req = (struct dc_request *)(void *)&(char){0};
@@ -196,7 +188,6 @@ static void upload_without_data_takes_no_slot(void **state)
     struct dc_table *t;
     struct dc_job *up;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 1;
     admit(t, "up", DC_ADMIT_NEW);
@@ -237,12 +228,11 @@ static void upload_without_data_takes_no_slot(void **state)
     dc_table_free(t);
 }
 
-static void new_uploads_do_not_wait_while_slots_are_free(void **state)
+TEST(new_uploads_do_not_wait_while_slots_are_free)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 2;
     t->memory.single_tenant = true;
@@ -271,12 +261,11 @@ static void new_uploads_do_not_wait_while_slots_are_free(void **state)
 }
 
 /* One that is cancelled before it has a request ends when it gets one. */
-static void fill_cancelled_before_queueing_ends_at_once(void **state)
+TEST(fill_cancelled_before_queueing_ends_at_once)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     admit(t, "a", DC_ADMIT_NEW);
     cancel(t, "a");
@@ -290,12 +279,11 @@ static void fill_cancelled_before_queueing_ends_at_once(void **state)
 }
 
 /* All that wait are to end when the agent stops, and none begins. */
-static void stopping_ends_all_waiting_fills(void **state)
+TEST(stopping_ends_all_waiting_fills)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->running_max = 1;
     admit(t, "a", DC_ADMIT_NEW);
@@ -312,12 +300,11 @@ static void stopping_ends_all_waiting_fills(void **state)
     dc_table_free(t);
 }
 
-static void worker_admits_only_one_fill(void **state)
+TEST(worker_admits_only_one_fill)
 {
     struct dc_err err = {0};
     struct dc_table *t;
 
-    (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
     t->single_fill = true;
     assert_false(dc_table_is_finished(t));
@@ -358,11 +345,10 @@ static struct dc_job *queue_wanting(struct dc_table *t, const char *fill, uint64
     return job;
 }
 
-static void one_namespace_leaves_memory_for_another(void **state)
+TEST(one_namespace_leaves_memory_for_another)
 {
     struct dc_table *t = new_table_with_memory();
 
-    (void)state;
     queue_wanting(t, "a/1", 60);
     const struct dc_job *second = queue_wanting(t, "a/2", 30);
     queue_wanting(t, "a/3", 1);
@@ -382,13 +368,12 @@ static void one_namespace_leaves_memory_for_another(void **state)
     dc_table_free(t);
 }
 
-static void refused_fill_waits_without_memory(void **state)
+TEST(refused_fill_waits_without_memory)
 {
     struct dc_table *t = new_table_with_memory();
     struct dc_job *job = queue_wanting(t, "a/1", 10);
     struct dc_memory_charge window = {.account = dc_job_reservation_get_account(&job->memory)};
 
-    (void)state;
     queue_wanting(t, "b/1", 50);
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
     expect_turn(t, DC_QUEUE_ACTION_RUN, "b/1");
@@ -408,12 +393,11 @@ static void refused_fill_waits_without_memory(void **state)
     dc_table_free(t);
 }
 
-static void reservation_leaves_half_of_the_budget(void **state)
+TEST(reservation_leaves_half_of_the_budget)
 {
     struct dc_budget budget = {.bytes = 100};
     struct dc_job_reservation hold;
 
-    (void)state;
     dc_job_reservation_init(&hold, &budget, 5, 10);
     dc_job_reservation_raise_estimate(&hold, 30);
     assert_int_equal(hold.wanted, 35);
@@ -439,14 +423,13 @@ static unsigned queue_fills(struct dc_table *t, const char *tenant, unsigned n)
     return started;
 }
 
-static void one_namespace_leaves_slots_for_others(void **state)
+TEST(one_namespace_leaves_slots_for_others)
 {
     static const struct {
         unsigned max, started[3];
     } rows[] = {
         {64, {56, 4, 2}}, {9, {7, 1, 1}}, {4, {3, 1, 0}}, {2, {1, 1, 0}}, {1, {1, 0, 0}}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_table *t = new_table_with_memory();
 
@@ -462,12 +445,11 @@ static void one_namespace_leaves_slots_for_others(void **state)
     }
 }
 
-static void a_paused_upload_cannot_take_a_reserved_slot(void **state)
+TEST(a_paused_upload_cannot_take_a_reserved_slot)
 {
     struct dc_table *t = new_table_with_memory();
     struct dc_err err = {0};
 
-    (void)state;
     t->running_max = 2;
     struct dc_job *up = queue_wanting(t, "a/up", 0);
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/up");
@@ -489,14 +471,13 @@ static bool start_probe(struct dc_table *t, struct dc_job_reservation *h, const 
     return true;
 }
 
-static void probes_and_uploads_leave_memory_for_another_namespace(void **state)
+TEST(probes_and_uploads_leave_memory_for_another_namespace)
 {
     struct dc_table *t = new_table_with_memory();
     struct dc_job *upload = queue_wanting(t, "a/up", 5);
     struct dc_memory_account *account = dc_job_reservation_get_account(&upload->memory);
     struct dc_job_reservation probes[3];
 
-    (void)state;
     upload->memory.is_upload = true;
     queue_wanting(t, "a/1", 70);
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/up");
@@ -511,14 +492,13 @@ static void probes_and_uploads_leave_memory_for_another_namespace(void **state)
     dc_table_free(t);
 }
 
-static void stalled_bucket_calls_leave_slots_for_others(void **state)
+TEST(stalled_bucket_calls_leave_slots_for_others)
 {
     struct dc_call_slot slots[DC_CALL_SLOTS / 2], more = {.tenant = "a"},
                                                   other = {.tenant = "b"};
     struct dc_table *t = new_table_with_memory();
     struct dc_err err = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(slots); i++) {
         slots[i].tenant = "a";
         assert_int_equal(dc_call_slot_acquire(t, &slots[i], 0, &err), 0);
@@ -559,11 +539,10 @@ static unsigned queue_pushes(struct dc_table *t, const char *ns, unsigned n, uin
     return started;
 }
 
-static void pushes_leave_room_for_other_namespaces(void **state)
+TEST(pushes_leave_room_for_other_namespaces)
 {
     struct dc_table *t = new_table_with_memory();
 
-    (void)state;
     t->memory.bytes = 0;
     assert_int_equal(queue_pushes(t, "a", 9, 1), 4);
     assert_int_equal(queue_pushes(t, "b", 9, 1), 2);
@@ -578,11 +557,10 @@ static void pushes_leave_room_for_other_namespaces(void **state)
     dc_table_free(t);
 }
 
-static void pushes_leave_room_for_fills(void **state)
+TEST(pushes_leave_room_for_fills)
 {
     struct dc_table *t = new_table_with_memory();
 
-    (void)state;
     t->running_max = 1;
     assert_int_equal(queue_pushes(t, "a", DC_TABLE_WAITING_MAX / 2 + 9, 25), 2);
     assert_int_equal(queue_pushes(t, "b", 1, 25), 1);
@@ -598,11 +576,10 @@ static void pushes_leave_room_for_fills(void **state)
     dc_table_free(t);
 }
 
-static void fills_do_not_starve_a_push(void **state)
+TEST(fills_do_not_starve_a_push)
 {
     struct dc_table *t = new_table_with_memory();
 
-    (void)state;
     queue_wanting(t, "a/1", 10);
     queue_wanting(t, "a/2", 50);
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
@@ -633,7 +610,7 @@ static bool has_queue_moved(struct dc_table *t, const struct dc_job *job)
     return get_export(t, job).queue.idle_s < uptime_s;
 }
 
-static void a_queued_push_knows_whether_the_queue_moves(void **state)
+TEST(a_queued_push_knows_whether_the_queue_moves)
 {
     static const struct dc_export_progress steps[] = {
         {.read = 1}, {.read = 1, .stored = 1}, {.read = 1, .stored = 1, .verified = 1}};
@@ -641,7 +618,6 @@ static void a_queued_push_knows_whether_the_queue_moves(void **state)
     struct dc_job *fill = queue_wanting(t, "a/1", 10), *first = queue_wanting(t, "a/push", 60);
     struct dc_job *second = queue_wanting(t, "b/push", 60);
 
-    (void)state;
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
     expect_turn(t, DC_QUEUE_ACTION_RUN, "a/push");
     assert_true(get_export(t, second).queue.is_queued);
@@ -661,30 +637,4 @@ static void a_queued_push_knows_whether_the_queue_moves(void **state)
     finish(t, "a/push");
     assert_true(has_queue_moved(t, second));
     dc_table_free(t);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(jobs_run_in_the_order_of_queueing),
-        cmocka_unit_test(namespaces_take_turns),
-        cmocka_unit_test(one_namespace_leaves_slots_for_others),
-        cmocka_unit_test(a_paused_upload_cannot_take_a_reserved_slot),
-        cmocka_unit_test(probes_and_uploads_leave_memory_for_another_namespace),
-        cmocka_unit_test(stalled_bucket_calls_leave_slots_for_others),
-        cmocka_unit_test(cancelled_fill_does_not_use_its_namespaces_turn),
-        cmocka_unit_test(upload_without_data_takes_no_slot),
-        cmocka_unit_test(new_uploads_do_not_wait_while_slots_are_free),
-        cmocka_unit_test(fill_cancelled_before_queueing_ends_at_once),
-        cmocka_unit_test(stopping_ends_all_waiting_fills),
-        cmocka_unit_test(worker_admits_only_one_fill),
-        cmocka_unit_test(one_namespace_leaves_memory_for_another),
-        cmocka_unit_test(refused_fill_waits_without_memory),
-        cmocka_unit_test(pushes_leave_room_for_other_namespaces),
-        cmocka_unit_test(pushes_leave_room_for_fills),
-        cmocka_unit_test(fills_do_not_starve_a_push),
-        cmocka_unit_test(a_queued_push_knows_whether_the_queue_moves),
-        cmocka_unit_test(reservation_leaves_half_of_the_budget),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

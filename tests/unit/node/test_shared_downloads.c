@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_shared_downloads.c - which fills share a download. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/fill/fill.h"
 
 struct scene {
@@ -47,7 +41,7 @@ static struct dc_shared_download *enter(struct scene *s, const struct dc_fill_sp
     return share;
 }
 
-static void only_equal_sources_share_a_download(void **state)
+TEST_WITH(only_equal_sources_share_a_download, open_scene, close_scene)
 {
     static const char *const one[] = {"A: b", NULL}, *const two[] = {"A: b", "C: d", NULL},
                              *const joined[] = {"A: bC: d", NULL};
@@ -92,14 +86,4 @@ static void only_equal_sources_share_a_download(void **state)
     }
     assert_null(s->shares.first);
     dc_shared_download_leave(NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(only_equal_sources_share_a_download, open_scene,
-                                        close_scene),
-    };
-
-    return cmocka_run_group_tests_name("share", tests, NULL, NULL);
 }

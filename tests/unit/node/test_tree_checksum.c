@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/node/test_tree_checksum.c - the checksums that agents of different versions compare. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "node/fill/tree_checksum.h"
 
 static bool always_continue(void *arg, uint64_t bytes)
@@ -56,26 +51,16 @@ static struct dc_tree_summary summarise_new_tree(int levels)
 }
 
 /* These are the checksums of version 0.6.0. */
-static void checksums_are_stable(void **state)
+TEST(checksums_are_stable)
 {
     const struct dc_tree_summary summary = summarise_new_tree(100);
 
-    (void)state;
     assert_int_equal(summary.sums[DC_TREE_CONTENTS].lo, UINT64_C(0x79bb6f7e0fa6a333));
     assert_int_equal(summary.sums[DC_TREE_MODES].lo, UINT64_C(0x8302bd6cefb94cb1));
     assert_int_equal(summary.sums[DC_TREE_LINKS].lo, UINT64_C(0xd7e9497e9d4e0b75));
 }
 
-static void deep_tree_is_read_completely(void **state)
+TEST(deep_tree_is_read_completely)
 {
-    (void)state;
     assert_int_equal(summarise_new_tree(600).entries, 5 * 600);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(checksums_are_stable),
-                                       cmocka_unit_test(deep_tree_is_read_completely)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

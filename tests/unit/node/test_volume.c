@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_volume.c - locking a volume, and measuring its size. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "node/volume.h"
 
 static char dir[64];
@@ -29,12 +24,24 @@ static int hold(void)
     return lock;
 }
 
-static void volume_lock_has_one_holder(void **state)
+static int setup(void **state)
+{
+    (void)state;
+    snprintf(dir, sizeof dir, "/tmp/decant-volume.XXXXXX");
+    return mkdtemp(dir) ? 0 : -1;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    return rmdir(dir);
+}
+
+TEST_WITH(volume_lock_has_one_holder, setup, teardown)
 {
     struct dc_err err = {0};
     int first = hold(), second = -1;
 
-    (void)state;
     assert_int_equal(dc_volume_lock(dir, &second, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
     assert_non_null(strstr(err.msg, dir));
@@ -46,14 +53,13 @@ static void volume_lock_has_one_holder(void **state)
     assert_int_equal(err.kind, DC_DEVICE);
 }
 
-static void volume_type_and_size_are_inspected(void **state)
+TEST_WITH(volume_type_and_size_are_inspected, setup, teardown)
 {
     struct t_device device;
     struct dc_err err = {0};
     uint64_t bytes = 0;
     bool block = true;
 
-    (void)state;
     assert_int_equal(dc_volume_inspect(dir, &block, &err), 0);
     assert_false(block);
     assert_int_equal(dc_volume_inspect("/nowhere", &block, &err), -1);
@@ -73,27 +79,4 @@ static void volume_type_and_size_are_inspected(void **state)
     assert_int_equal(dc_volume_bytes(device.path, &bytes, &err), 0);
     assert_int_equal(bytes, 8 << 20);
     t_device_close(&device);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    snprintf(dir, sizeof dir, "/tmp/decant-volume.XXXXXX");
-    return mkdtemp(dir) ? 0 : -1;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    return rmdir(dir);
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {TEST(volume_lock_has_one_holder),
-                                       TEST(volume_type_and_size_are_inspected)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

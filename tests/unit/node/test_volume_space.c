@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_volume_space.c - whether a volume's own file system explains an out-of-space error. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/statvfs.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "node/volume.h"
 
 static struct statvfs reported;
@@ -20,7 +15,7 @@ int __wrap_fstatvfs(int fd, struct statvfs *ret)
     return fd < 0 ? -1 : 0;
 }
 
-static void a_volume_with_little_left_is_nearly_full(void **state)
+TEST(a_volume_with_little_left_is_nearly_full)
 {
     static const struct {
         unsigned mib, available_mib, inodes, available_inodes;
@@ -37,7 +32,6 @@ static void a_volume_with_little_left_is_nearly_full(void **state)
         {0, 0, 0, 0, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         reported = (struct statvfs){.f_frsize = DC_MIB,
                                     .f_blocks = rows[i].mib,
@@ -47,12 +41,4 @@ static void a_volume_with_little_left_is_nearly_full(void **state)
         assert_int_equal(dc_volume_is_nearly_full(0), rows[i].is_nearly_full);
         assert_false(dc_volume_is_nearly_full(-1));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_volume_with_little_left_is_nearly_full)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_work_directory.c - a fill takes an empty volume, and removes only what it has written. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "node/fill/work_directory.h"
 
 static char volume[FIXTURE_DIR], records[FIXTURE_DIR];
@@ -57,27 +52,43 @@ static void expect_refusal(int rc, const char *name)
     assert_false(dc_work_directory_exists(&w));
 }
 
-static void content_is_refused_by_name(void **state)
+static int setup(void **state)
 {
     (void)state;
+    fixture_dir(volume);
+    fixture_dir(records);
+    w = DC_NO_WORK_DIRECTORY;
+    top = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return top >= 0 ? 0 : -1;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    dc_work_directory_close(&w);
+    fixture_remove(volume);
+    fixture_remove(records);
+    return close(top);
+}
+
+TEST_WITH(content_is_refused_by_name, setup, teardown)
+{
     make_file(top, "disk.img", 1);
     for (enum dc_work_content content = DC_WORK_DISK; content <= DC_WORK_FILES; content++)
         expect_refusal(begin_try("one", content), "disk.img");
 }
 
-static void second_fill_of_one_directory_is_refused(void **state)
+TEST_WITH(second_fill_of_one_directory_is_refused, setup, teardown)
 {
-    (void)state;
     assert_int_equal(begin_try("one", DC_WORK_FILES), 0);
     const struct dc_work_directory first = w;
     expect_refusal(begin_try("two", DC_WORK_DISK), first.name);
 }
 
-static void file_created_during_the_fill_is_not_replaced(void **state)
+TEST_WITH(file_created_during_the_fill_is_not_replaced, setup, teardown)
 {
     struct stat st;
 
-    (void)state;
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
     make_file(w.fd, "both", 1);
     make_file(top, "both", 2);
@@ -86,9 +97,8 @@ static void file_created_during_the_fill_is_not_replaced(void **state)
     assert_int_equal(st.st_size, 2);
 }
 
-static void next_try_removes_only_its_own(void **state)
+TEST_WITH(next_try_removes_only_its_own, setup, teardown)
 {
-    (void)state;
     assert_int_equal(mkdirat(top, "lost+found", 0700) | mkdirat(top, ".snapshot", 0700), 0);
     make_file(top, "lost+found/kept", 1);
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
@@ -110,12 +120,11 @@ static void next_try_removes_only_its_own(void **state)
 /*
  * The tree is deeper than PATH_MAX allows, and has more names than one directory read returns.
  */
-static void very_deep_and_wide_leftovers_are_removed(void **state)
+TEST_WITH(very_deep_and_wide_leftovers_are_removed, setup, teardown)
 {
     enum { DEPTH = 3000, WIDTH = 1500 };
     char name[32];
 
-    (void)state;
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
     int at = dup(w.fd);
     for (int i = 0; i < DEPTH; i++) {
@@ -135,20 +144,18 @@ static void very_deep_and_wide_leftovers_are_removed(void **state)
     assert_false(has(w.fd, "down") || has(w.fd, "f0") || has(w.fd, "f1499"));
 }
 
-static void link_in_its_place_is_not_followed(void **state)
+TEST_WITH(link_in_its_place_is_not_followed, setup, teardown)
 {
-    (void)state;
     open_try("one", DC_WORK_ARCHIVE);
     assert_int_equal(symlinkat(records, top, w.name), 0);
     assert_int_equal(dc_work_directory_begin(&w, false, &err), -1);
     assert_int_equal(w.fd, -1);
 }
 
-static void files_of_a_released_version_are_adopted(void **state)
+TEST_WITH(files_of_a_released_version_are_adopted, setup, teardown)
 {
     static const char *const names[] = {".decant-files", NULL};
 
-    (void)state;
     make_file(top, ".decant-unpacking", 0xdeca);
     assert_int_equal(mkdirat(top, names[0], 0700), 0);
     make_file(top, ".decant-files/journal", 1);
@@ -156,40 +163,4 @@ static void files_of_a_released_version_are_adopted(void **state)
     assert_int_equal(dc_work_directory_adopt(&w, names, &err), 0);
     assert_int_equal(dc_work_directory_begin(&w, false, &err), 0);
     assert_true(has(w.fd, ".decant-files/journal") && !has(top, ".decant-unpacking"));
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    fixture_dir(volume);
-    fixture_dir(records);
-    w = DC_NO_WORK_DIRECTORY;
-    top = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return top >= 0 ? 0 : -1;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    dc_work_directory_close(&w);
-    fixture_remove(volume);
-    fixture_remove(records);
-    return close(top);
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(content_is_refused_by_name),
-        TEST(second_fill_of_one_directory_is_refused),
-        TEST(file_created_during_the_fill_is_not_replaced),
-        TEST(next_try_removes_only_its_own),
-        TEST(very_deep_and_wide_leftovers_are_removed),
-        TEST(link_in_its_place_is_not_followed),
-        TEST(files_of_a_released_version_are_adopted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

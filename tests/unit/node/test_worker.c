@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_worker.c - decant-node --worker as a process: one fill, over TLS, and its exit code. */
 #include <poll.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,15 +9,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"
 #include "lib/server_fixture.h"
+#include "lib/test.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"
 
-static char dir[FIXTURE_DIR], ours[96], theirs[96], volume[96], state[96];
+static char dir[FIXTURE_DIR], ours[96], theirs[96], volume[96], state_dir[96];
 
 struct worker {
     pid_t pid;
@@ -44,7 +39,7 @@ static void spawn_for(struct worker *w, const char *path, const char *fill)
                     text("--tls-dir"),
                     theirs,
                     text("--state-dir"),
-                    state,
+                    state_dir,
                     text("--node-name"),
                     text("n"),
                     fill ? text("--fill") : NULL,
@@ -124,13 +119,40 @@ static void release(struct worker *w)
     call(w, "ReleaseFill", &req.base, NULL);
 }
 
-static void worker_exits_after_its_fill_is_released(void **unused)
+static int setup(void **state)
+{
+    struct authority *ca = authority_new("ca");
+    const struct authority *const trusted[] = {ca, NULL};
+
+    (void)state;
+    fixture_dir(dir);
+    snprintf(ours, sizeof ours, "%s/controller", dir);
+    snprintf(theirs, sizeof theirs, "%s/node", dir);
+    snprintf(volume, sizeof volume, "%s/volume", dir);
+    snprintf(state_dir, sizeof state_dir, "%s/state", dir);
+    if (mkdir(ours, 0700) != 0 || mkdir(theirs, 0700) != 0 || mkdir(volume, 0700) != 0)
+        return -1;
+    cert_write(ours, &(struct cert){"decant-controller", NULL, -60, 3600, "clientAuth"}, ca,
+               trusted);
+    cert_write(theirs, &(struct cert){"decant-node", "decant-node", -60, 3600, "serverAuth"},
+               ca, trusted);
+    authority_free(ca);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    fixture_remove(dir);
+    return 0;
+}
+
+TEST_WITH(worker_exits_after_its_fill_is_released, setup, teardown)
 {
     struct worker w;
     struct stat st;
     char file[128];
 
-    (void)unused;
     spawn(&w, volume);
     assert_non_null(w.client);
     fill(&w);
@@ -145,11 +167,10 @@ static void worker_exits_after_its_fill_is_released(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void stop_is_an_error_only_before_success(void **unused)
+TEST_WITH(stop_is_an_error_only_before_success, setup, teardown)
 {
     struct worker w;
 
-    (void)unused;
     spawn(&w, volume);
     assert_non_null(w.client);
     assert_int_equal(kill(w.pid, SIGTERM), 0);
@@ -166,11 +187,10 @@ static void stop_is_an_error_only_before_success(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void killed_worker_can_be_restarted(void **unused)
+TEST_WITH(killed_worker_can_be_restarted, setup, teardown)
 {
     struct worker w;
 
-    (void)unused;
     spawn(&w, volume);
     assert_non_null(w.client);
     assert_int_equal(kill(w.pid, SIGKILL), 0);
@@ -182,7 +202,7 @@ static void killed_worker_can_be_restarted(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void worker_refuses_other_fills(void **unused)
+TEST_WITH(worker_refuses_other_fills, setup, teardown)
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
     Decant__V1alpha1__Volume v = DECANT__V1ALPHA1__VOLUME__INIT;
@@ -192,7 +212,6 @@ static void worker_refuses_other_fills(void **unused)
     struct dc_err err = {0};
     struct worker w;
 
-    (void)unused;
     v.mode = DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
     v.capacity_bytes = 4 << 20;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
@@ -214,11 +233,10 @@ static void worker_refuses_other_fills(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void worker_exits_without_a_volume(void **unused)
+TEST_WITH(worker_exits_without_a_volume, setup, teardown)
 {
     struct worker w;
 
-    (void)unused;
     spawn(&w, "/nowhere");
     assert_null(w.client);
     assert_int_equal(exit_code(&w), 1);
@@ -226,45 +244,10 @@ static void worker_exits_without_a_volume(void **unused)
 
 /* --- Setup and teardown --- */
 
-static int setup(void **unused)
-{
-    struct authority *ca = authority_new("ca");
-    const struct authority *const trusted[] = {ca, NULL};
-
-    (void)unused;
-    fixture_dir(dir);
-    snprintf(ours, sizeof ours, "%s/controller", dir);
-    snprintf(theirs, sizeof theirs, "%s/node", dir);
-    snprintf(volume, sizeof volume, "%s/volume", dir);
-    snprintf(state, sizeof state, "%s/state", dir);
-    if (mkdir(ours, 0700) != 0 || mkdir(theirs, 0700) != 0 || mkdir(volume, 0700) != 0)
-        return -1;
-    cert_write(ours, &(struct cert){"decant-controller", NULL, -60, 3600, "clientAuth"}, ca,
-               trusted);
-    cert_write(theirs, &(struct cert){"decant-node", "decant-node", -60, 3600, "serverAuth"},
-               ca, trusted);
-    authority_free(ca);
-    return 0;
-}
-
-static int teardown(void **unused)
-{
-    (void)unused;
-    fixture_remove(dir);
-    return 0;
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(worker_exits_after_its_fill_is_released),
-        TEST(stop_is_an_error_only_before_success), TEST(killed_worker_can_be_restarted),
-        TEST(worker_refuses_other_fills), TEST(worker_exits_without_a_volume)};
-
     dc_rpc_init();
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

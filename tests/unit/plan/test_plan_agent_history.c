@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* plan/history.c: what the agents' answers prove about a PV. */
+#include "lib/test.h"
 #include "plan/history.h"
 #include "plan_fixture.h"
 
-static void an_error_is_not_an_answer(void **state)
+TEST(an_error_is_not_an_answer)
 {
     static const struct {
         bool has_reply;
@@ -15,7 +16,6 @@ static void an_error_is_not_an_answer(void **state)
                 {false, DC_NOT_FOUND, false}, {false, DC_CORRUPT, false},
                 {false, DC_DENIED, false},    {false, DC_CANCELLED, false}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_agent_progress agent = {.answered = 3, .asked = 7, .failures = 1};
 
@@ -54,9 +54,8 @@ static struct dc_history_verdict judge(const char *cluster, struct dc_history_qu
         assert_int_equal(v.all_have_answered, complete);            \
     } while (0)
 
-static void unused_needs_all_agents_but_one(void **state)
+TEST(unused_needs_all_agents_but_one)
 {
-    (void)state;
     QUERY("a", UNUSED, true, .number = 1);
     QUERY("ao", UNUSED, true, .number = 1);
     QUERY("ad", UNUSED, false, .number = 1);
@@ -73,9 +72,8 @@ static void unused_needs_all_agents_but_one(void **state)
     QUERY("a", PENDING, false, .number = 0);
 }
 
-static void a_ready_writer_must_answer(void **state)
+TEST(a_ready_writer_must_answer)
 {
-    (void)state;
     QUERY("af", PENDING, false, .number = 1, .writer = &agents['f'], .waited_ms = 60000);
     QUERY("af", UNUSED, false, .number = 1, .writer = &agents['a']);
     QUERY("ad", UNUSED, false, .number = 1, .writer = &agents['d']);
@@ -89,9 +87,8 @@ static void a_ready_writer_must_answer(void **state)
             (struct dc_history_verdict){DC_HISTORY_##answer, complete, false}, restored), \
         DC_HISTORY_##expected)
 
-static void a_spare_needs_every_agent(void **state)
+TEST(a_spare_needs_every_agent)
 {
-    (void)state;
     SPARE(UNUSED, UNUSED, true, false);
     SPARE(UNUSED, UNVERIFIED, true, false);
     SPARE(UNKNOWN, UNUSED, false, false);
@@ -117,9 +114,8 @@ static void a_spare_needs_every_agent(void **state)
 #define HANDED_OVER f.agents.history = DC_HISTORY_GIVEN_TO_OTHER
 #define TAKES_SPARE f.is_spare = true, o.temporary_pvc.route.supply = DC_SUPPLY_SPARE
 
-static void only_our_own_volume_can_be_unused(void **state)
+TEST(only_our_own_volume_can_be_unused)
 {
-    (void)state;
     ATTEMPT(bound, UNUSED, true, (void)0);
     ATTEMPT(bound, UNKNOWN, false, o.temporary_pvc.ours = false);
     ATTEMPT(bound, UNKNOWN, false, o.volume.foreign = true);
@@ -134,9 +130,8 @@ static void only_our_own_volume_can_be_unused(void **state)
     ATTEMPT(bound, GIVEN_TO_OTHER, true, TAKES_SPARE);
 }
 
-static void only_the_recorded_volume_counts_as_populated(void **state)
+TEST(only_the_recorded_volume_counts_as_populated)
 {
-    (void)state;
     ATTEMPT(bound, GIVEN_TO_CLAIM, true, HANDED_OVER);
     ATTEMPT(bound, MAYBE_USED, true, HANDED_OVER, o.volume.uid = "new");
     ATTEMPT(bound, GIVEN_TO_OTHER, true, HANDED_OVER, f.recorded_claim_uid = "u-2");
@@ -148,18 +143,4 @@ static void only_the_recorded_volume_counts_as_populated(void **state)
     ATTEMPT(bound, GIVEN_TO_OTHER, true, f.etcd_was_restored = f.is_spare = true);
     ATTEMPT(bound, PENDING, true, f.etcd_was_restored = true,
             f.agents.history = DC_HISTORY_PENDING);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_error_is_not_an_answer),
-        cmocka_unit_test(unused_needs_all_agents_but_one),
-        cmocka_unit_test(a_ready_writer_must_answer),
-        cmocka_unit_test(a_spare_needs_every_agent),
-        cmocka_unit_test(only_our_own_volume_can_be_unused),
-        cmocka_unit_test(only_the_recorded_volume_counts_as_populated),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

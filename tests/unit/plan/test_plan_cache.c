@@ -3,6 +3,7 @@
  * unit/plan/test_plan_cache.c - PVCs of an Import with a cache, the cache's own PVCs, and when
  * caching is abandoned.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define TROUBLE_MS 120000u
@@ -126,11 +127,10 @@ static void at_taking(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void cache_decisions_match_the_golden_file(void **state)
+TEST(cache_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("cache", cases, DC_LEN(cases));
 }
 
@@ -156,9 +156,8 @@ static enum dc_action_kind check(struct dc_cache_trouble *trouble, const struct 
             DC_ACT_##expected);                                                         \
     } while (0)
 
-static void a_failed_cached_volume_is_given_up(void **state)
+TEST(a_failed_cached_volume_is_given_up)
 {
-    (void)state;
     assert_after_failure(ready, , GIVE_UP_CACHE);
     assert_after_failure(own, , GIVE_UP_CACHE);
     assert_after_failure(own, o->cache.given_up = "already", REST);
@@ -173,9 +172,8 @@ static void a_failed_cached_volume_is_given_up(void **state)
     assert_after_failure(cloned, DONE, REST);
 }
 
-static void temporary_objects_are_deleted_after_a_failure(void **state)
+TEST(temporary_objects_are_deleted_after_a_failure)
 {
-    (void)state;
     assert_after_failure(empty, o->shared_snapshot.exists = true, DELETE_SNAPSHOT);
     assert_after_failure(empty, o->copy_source.exists = true, DELETE_COPY_SOURCE);
     assert_after_failure(empty, OF_CLONE; o->shared_snapshot.exists = true, DELETE_SNAPSHOT);
@@ -185,13 +183,12 @@ static void temporary_objects_are_deleted_after_a_failure(void **state)
                          o->claim.source_kind = "Clone", REST);
 }
 
-static void a_cache_with_warnings_is_awaited_while_it_makes_progress(void **state)
+TEST(a_cache_with_warnings_is_awaited_while_it_makes_progress)
 {
     struct dc_cache_trouble trouble = {0};
     struct dc_action busy = {.kind = DC_ACT_PROBE};
     struct dc_observed o;
 
-    (void)state;
     at_own(&o);
     assert_int_equal(check(&trouble, &o, DC_PHASE_Filling, DC_EVENT_WARNING), DC_ACT_REST);
     o.now_ms += TROUBLE_MS;
@@ -214,12 +211,11 @@ static struct dc_action check_shortage(struct dc_cache_trouble *trouble, struct 
     return a;
 }
 
-static void spares_yield_to_a_quota(void **state)
+TEST(spares_yield_to_a_quota)
 {
     struct dc_cache_trouble trouble = {0};
     struct dc_observed o;
 
-    (void)state;
     at_own(&o);
     o.cache.is_spare = true;
     o.shortage =
@@ -233,12 +229,11 @@ static void spares_yield_to_a_quota(void **state)
     assert_string_equal(a.report.reason, DC_PLAN_NO_ROOM);
 }
 
-static void idle_cache_pvcs_are_evicted_one_at_a_time(void **state)
+TEST(idle_cache_pvcs_are_evicted_one_at_a_time)
 {
     struct dc_cache_trouble trouble = {0};
     struct dc_observed o;
 
-    (void)state;
     at_resolve(&o);
     o.shortage = (struct dc_obs_shortage){.lacks = DC_LACKS_QUOTA};
     assert_false(check_shortage(&trouble, &o, 0).evicts_other);
@@ -253,9 +248,8 @@ static void idle_cache_pvcs_are_evicted_one_at_a_time(void **state)
     assert_true(check_shortage(&trouble, &o, 1).evicts_other);
 }
 
-static void cached_volumes_are_evicted_late_and_never_for_another_cache(void **state)
+TEST(cached_volumes_are_evicted_late_and_never_for_another_cache)
 {
-    (void)state;
     for (int is_own = 0; is_own < 2; is_own++) {
         struct dc_cache_trouble trouble = {0};
         struct dc_observed o;
@@ -267,18 +261,4 @@ static void cached_volumes_are_evicted_late_and_never_for_another_cache(void **s
         assert_false(check_shortage(&trouble, &o, TROUBLE_MS - 1).evicts_other);
         assert_int_equal(check_shortage(&trouble, &o, 1).evicts_other, !is_own);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cache_decisions_match_the_golden_file),
-        cmocka_unit_test(a_failed_cached_volume_is_given_up),
-        cmocka_unit_test(temporary_objects_are_deleted_after_a_failure),
-        cmocka_unit_test(a_cache_with_warnings_is_awaited_while_it_makes_progress),
-        cmocka_unit_test(spares_yield_to_a_quota),
-        cmocka_unit_test(idle_cache_pvcs_are_evicted_one_at_a_time),
-        cmocka_unit_test(cached_volumes_are_evicted_late_and_never_for_another_cache)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_cleanup.c - deleting a PVC at each stage of its population. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define NOT_EMPTY                      \
@@ -141,29 +142,17 @@
 
 CASES(PLAN_CHANGE)
 
-static void cleanup_decisions_match_the_golden_file(void **state)
+TEST(cleanup_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("cleanup", cases, DC_LEN(cases));
 }
 
-static void actions_and_phases_have_their_names(void **state)
+TEST(actions_and_phases_have_their_names)
 {
-    (void)state;
     assert_string_equal(dc_action_name(DC_ACT_REST), "REST");
     assert_string_equal(dc_action_name(DC_ACT_DROP_FINALIZER), "DROP_FINALIZER");
     assert_string_equal(dc_phase_name(DC_PHASE_NONE), "");
     assert_string_equal(dc_phase_name(DC_PHASE_Failed), "Failed");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cleanup_decisions_match_the_golden_file),
-        cmocka_unit_test(actions_and_phases_have_their_names),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_clone.c - Clones: permission, the strategy, the snapshot, and what they wait for. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 /* The PVC clones a PVC of 64 MiB with the same driver, which supports snapshots. */
@@ -729,18 +730,16 @@ static void at_lock_due(struct dc_observed *o)
 CASES(PLAN_CHANGE)
 static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-static void clone_decisions_match_the_golden_file(void **state)
+TEST(clone_decisions_match_the_golden_file)
 {
-    (void)state;
     plan_table("clone", cases, DC_LEN(cases));
 }
 
-static void a_clone_reports_its_strategy_and_the_reason(void **state)
+TEST(a_clone_reports_its_strategy_and_the_reason)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_handed(&o);
     dc_plan_next(&o, &a);
     assert_int_equal(a.strategy, DC_STRATEGY_CSI);
@@ -756,12 +755,11 @@ static void a_clone_reports_its_strategy_and_the_reason(void **state)
     assert_string_equal(a.why, "spec.strategy requests it");
 }
 
-static void a_denied_clone_does_not_reveal_whether_its_source_exists(void **state)
+TEST(a_denied_clone_does_not_reveal_whether_its_source_exists)
 {
     struct dc_observed o;
     struct dc_action there, absent;
 
-    (void)state;
     at_clone(&o);
     o.origin.granted = false;
     dc_plan_next(&o, &there);
@@ -772,12 +770,11 @@ static void a_denied_clone_does_not_reveal_whether_its_source_exists(void **stat
 }
 
 /* The pod may be gone before the attempt is, and its snapshot must not be read then. */
-static void use_of_source_is_recorded(void **state)
+TEST(use_of_source_is_recorded)
 {
     struct dc_observed observed, *o = &observed;
     struct dc_action a;
 
-    (void)state;
     at_snapshot_due(o);
     USED;
     SNAPPED;
@@ -785,14 +782,13 @@ static void use_of_source_is_recorded(void **state)
     assert_true(a.gives_up);
 }
 
-static void a_paused_copy_is_prepared_only_after_its_dry_run(void **state)
+TEST(a_paused_copy_is_prepared_only_after_its_dry_run)
 {
     struct dc_plan_memory m = {.stall = &(struct dc_stall){0},
                                .cache_trouble = &(struct dc_cache_trouble){0},
                                .rejected_action = DC_ACT_DRY_RUN_WORKER};
     struct dc_observed observed, *o = &observed;
 
-    (void)state;
     at_provisioned_first(o);
     USED;
     assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_AWAITS_SOURCE);
@@ -802,16 +798,4 @@ static void a_paused_copy_is_prepared_only_after_its_dry_run(void **state)
     assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_PREPARATION_NONE);
     m.rejection = "violates PodSecurity";
     assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_DRY_RUN_REJECTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clone_decisions_match_the_golden_file),
-        cmocka_unit_test(a_clone_reports_its_strategy_and_the_reason),
-        cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_dry_run),
-        cmocka_unit_test(use_of_source_is_recorded),
-        cmocka_unit_test(a_denied_clone_does_not_reveal_whether_its_source_exists)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_cloud.c - disks that live in a zone and have to be attached. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.suitable_node = "")
@@ -98,20 +99,18 @@
 
 CASES(PLAN_CHANGE)
 
-static void cloud_disk_decisions_match_the_golden_file(void **state)
+TEST(cloud_disk_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("cloud", cases, DC_LEN(cases));
 }
 
-static void populating_uses_only_a_share_of_the_attach_slots(void **state)
+TEST(populating_uses_only_a_share_of_the_attach_slots)
 {
     const struct dc_obs_claim unused = {.selected_node = ""},
                               awaited = {.selected_node = "node-1"};
 
-    (void)state;
     assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){0, 100, 100, 100}));
     assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 0, 3, 0}));
     assert_true(dc_plan_grants_slot(&unused, (struct dc_slot_counts){4, 1, 1, 1}));
@@ -124,13 +123,4 @@ static void populating_uses_only_a_share_of_the_attach_slots(void **state)
     assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 12, 0, 0}));
     assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 8, 0, 1}));
     assert_false(dc_plan_grants_slot(&unused, (struct dc_slot_counts){16, 8, 7, 0}));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cloud_disk_decisions_match_the_golden_file),
-        cmocka_unit_test(populating_uses_only_a_share_of_the_attach_slots)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The final decision: permits, unknown facts, quota, shared pods and rejected actions. */
+#include "lib/test.h"
 #include "plan/supply_proxy.h"
 #include "plan_fixture.h"
 
@@ -17,9 +18,8 @@ static struct dc_decision last;
     } while (0)
 #define REJECTED(action) m.rejected_action = DC_ACT_##action, m.rejection = "exceeded quota"
 
-static void unknown_facts_permit_nothing(void **state)
+TEST(unknown_facts_permit_nothing)
 {
-    (void)state;
     EXPECT(fill, START_FILL, o.volume.uid = "pv");
     assert_true(last.action.permit.may_write);
     assert_string_equal(last.action.permit.uid, "pv");
@@ -35,9 +35,8 @@ static void unknown_facts_permit_nothing(void **state)
     assert_false(last.action.permit.may_write || last.action.permit.may_release);
 }
 
-static void a_shared_pod_waits_for_others_until_it_stalls(void **state)
+TEST(a_shared_pod_waits_for_others_until_it_stalls)
 {
-    (void)state;
     EXPECT(worker, CREATE_WORKER, o.worker.state = DC_WORKER_NONE, o.sharing.keep_ms = 1);
     EXPECT(worker, REST, o.worker.state = DC_WORKER_NONE, o.sharing.gather_ms = 1);
     assert_int_equal(last.action.wait_ms, 1);
@@ -54,9 +53,8 @@ static void a_shared_pod_waits_for_others_until_it_stalls(void **state)
     EXPECT(working, RECORD_DONE, o.sharing.is_stalled = true, o.fill.state = DC_FILL_SUCCEEDED);
 }
 
-static void quota_timers_and_the_cache_are_part_of_the_plan(void **state)
+TEST(quota_timers_and_the_cache_are_part_of_the_plan)
 {
-    (void)state;
     EXPECT(resolve, REST, o.quota_problem = "full");
     EXPECT(fill, START_FILL, o.quota_problem = "full");
     EXPECT(pending, REST, (void)0);
@@ -64,11 +62,10 @@ static void quota_timers_and_the_cache_are_part_of_the_plan(void **state)
     EXPECT(resolve, GIVE_UP_CACHE, o.shortage.lacks = DC_LACKS_QUOTA, o.cache.is_spare = true);
 }
 
-static void a_rejected_action_is_reported_and_retried(void **state)
+TEST(a_rejected_action_is_reported_and_retried)
 {
     const struct dc_report *report = &last.action.report;
 
-    (void)state;
     EXPECT(resolve, CREATE_TEMPORARY_PVC, REJECTED(CREATE_TEMPORARY_PVC));
     assert_string_equal(report->reason, "HiddenClaimRefused");
     assert_string_equal(report->message, "exceeded quota");
@@ -90,11 +87,10 @@ static void a_rejected_action_is_reported_and_retried(void **state)
     assert_string_equal(report->reason, "SourceChanged");
 }
 
-static void a_busy_driver_is_distinguished_from_a_failing_one(void **state)
+TEST(a_busy_driver_is_distinguished_from_a_failing_one)
 {
     const struct dc_report *report = &last.action.report;
 
-    (void)state;
     EXPECT(pending, REST, o.temporary_pvc.problem = "code = Aborted");
     assert_int_equal(report->preparation, DC_AWAITS_DRIVER);
     EXPECT(pending, REST, o.temporary_pvc.problem = "code = DeadlineExceeded");
@@ -108,9 +104,8 @@ static void a_busy_driver_is_distinguished_from_a_failing_one(void **state)
 
 #define DIRECT(...) dc_choose_direct_mode((struct dc_direct_mode_facts){__VA_ARGS__})
 
-static void direct_mode_needs_a_driver_and_a_node_that_allow_it(void **state)
+TEST(direct_mode_needs_a_driver_and_a_node_that_allow_it)
 {
-    (void)state;
     assert_true(DIRECT(.node_is_allowed = true, .is_available = true));
     assert_true(DIRECT(.node_is_allowed = true, .is_listed = true, .has_failed = true));
     assert_false(DIRECT(.node_is_allowed = true, .is_available = true, .has_failed = true));
@@ -124,28 +119,12 @@ static void direct_mode_needs_a_driver_and_a_node_that_allow_it(void **state)
         &(struct dc_proxy_facts){.volume = DC_PROXY_VOLUME_##kind, __VA_ARGS__}, "pv") \
         .may_release
 
-static void a_proxy_releases_only_its_own_unused_volume(void **state)
+TEST(a_proxy_releases_only_its_own_unused_volume)
 {
-    (void)state;
     assert_true(MAY_RELEASE(NEW, .is_unbindable = true));
     assert_true(MAY_RELEASE(RELEASED, .is_unbindable = true));
     assert_false(MAY_RELEASE(FOREIGN, .is_unbindable = true));
     assert_false(MAY_RELEASE(UNKNOWN, .is_unbindable = true));
     assert_false(MAY_RELEASE(NEW, .is_unbindable = false));
     assert_false(MAY_RELEASE(NEW, .is_unbindable = true, .may_share_storage = true));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unknown_facts_permit_nothing),
-        cmocka_unit_test(a_shared_pod_waits_for_others_until_it_stalls),
-        cmocka_unit_test(quota_timers_and_the_cache_are_part_of_the_plan),
-        cmocka_unit_test(a_rejected_action_is_reported_and_retried),
-        cmocka_unit_test(a_busy_driver_is_distinguished_from_a_failing_one),
-        cmocka_unit_test(direct_mode_needs_a_driver_and_a_node_that_allow_it),
-        cmocka_unit_test(a_proxy_releases_only_its_own_unused_volume),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

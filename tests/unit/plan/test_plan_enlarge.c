@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_enlarge.c - when files that do not fit get a larger volume, and its size. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 static void at_full(struct dc_observed *o)
@@ -54,11 +55,10 @@ static void at_measured(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void files_that_do_not_fit_get_a_larger_volume(void **state)
+TEST(files_that_do_not_fit_get_a_larger_volume)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("enlarge", cases, DC_LEN(cases));
 }
 
@@ -73,11 +73,10 @@ static void expect_growth(const struct dc_observed *o, uint64_t bytes, unsigned 
     assert_false(a.discards);
 }
 
-static void the_next_volume_has_the_chosen_size(void **state)
+TEST(the_next_volume_has_the_chosen_size)
 {
     struct dc_observed o;
 
-    (void)state;
     at_full(&o);
     o.growth.count = 2;
     expect_growth(&o, 128 * DC_MIB, 3);
@@ -96,25 +95,14 @@ static void the_next_volume_has_the_chosen_size(void **state)
 }
 
 /* A restore shows only the structured error of its temporary PVC. */
-static void the_error_includes_the_quota(void **state)
+TEST(the_error_includes_the_quota)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_full(&o);
     o.growth.max_bytes = o.volume.capacity_bytes;
     dc_plan_next(&o, &a);
     assert_int_equal(a.report.cause.remedy, DC_REMEDY_LARGER_VOLUME);
     assert_string_equal(a.report.error, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_that_do_not_fit_get_a_larger_volume),
-        cmocka_unit_test(the_error_includes_the_quota),
-        cmocka_unit_test(the_next_volume_has_the_chosen_size)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

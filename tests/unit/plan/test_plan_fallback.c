@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_fallback.c - Clones whose driver rounds sizes up, or refuses a snapshot, a restore or an expansion. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define NOW_MS     100000000u
@@ -176,18 +177,9 @@ static void at_lingering(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void clone_fallback_decisions_match_the_golden_file(void **state)
+TEST(clone_fallback_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("fallback", cases, DC_LEN(cases));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clone_fallback_decisions_match_the_golden_file)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* plan/fencing.c: when a writer is lost, and when its volume can be used again. */
+#include "lib/test.h"
 #include "plan/fencing.h"
 #include "plan_fixture.h"
 
@@ -17,9 +18,8 @@
 #define DOWN   f.node_is_up = false
 #define NO_POD o.worker.node = "", o.worker.state = DC_WORKER_NONE
 
-static void a_writer_is_lost_if_nobody_can_confirm_its_end(void **state)
+TEST(a_writer_is_lost_if_nobody_can_confirm_its_end)
 {
-    (void)state;
     EXPECT(fill, LOST, GONE);
     EXPECT(fill, !LOST, DOWN);
     EXPECT(fill, !LOST, GONE, o.writer.node = "");
@@ -34,33 +34,20 @@ static void a_writer_is_lost_if_nobody_can_confirm_its_end(void **state)
     EXPECT(worker, !LOST, GONE, o.worker.node = "node-2", f.pod_has_run = false);
 }
 
-static void only_an_exclusive_attachment_fences(void **state)
+TEST(only_an_exclusive_attachment_fences)
 {
-    (void)state;
     EXPECT(attached, dc_can_fence_writer(&o, &f), GONE);
     EXPECT(attached, !dc_can_fence_writer(&o, &f), o.attachment.needed = false);
     EXPECT(attached, !dc_can_fence_writer(&o, &f), f.detach_stops_writes = false);
     EXPECT(attached, !dc_can_fence_writer(&o, &f), f.attaches_to_one_node = false);
 }
 
-static void a_volume_is_empty_only_if_every_try_reported_so(void **state)
+TEST(a_volume_is_empty_only_if_every_try_reported_so)
 {
-    (void)state;
     EXPECT(failed, dc_is_nothing_stored(&o.fill, true), (void)0);
     EXPECT(failed, !dc_is_nothing_stored(&o.fill, false), (void)0);
     EXPECT(fill, !dc_is_nothing_stored(&o.fill, true), (void)0);
     EXPECT(failed, !dc_is_nothing_stored(&o.fill, true), o.fill.restarted = true);
     EXPECT(failed, !dc_is_nothing_stored(&o.fill, true), o.fill.durable_bytes = 1);
     EXPECT(failed, !dc_is_nothing_stored(&o.fill, true), o.fill.use = DC_USE_IDLE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_writer_is_lost_if_nobody_can_confirm_its_end),
-        cmocka_unit_test(only_an_exclusive_attachment_fences),
-        cmocka_unit_test(a_volume_is_empty_only_if_every_try_reported_so),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

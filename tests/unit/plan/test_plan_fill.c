@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "decant/err.h"
 #include "decant/progress.h"
+#include "lib/test.h"
 #include "plan/observed.h"
 #include "plan/observed_source.h"
 #include "plan/plan.h"
@@ -308,21 +309,19 @@ static void refuse_probe(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void transfer_decisions_match_the_golden_file(void **state)
+TEST(transfer_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("fill", cases, DC_LEN(cases));
 }
 
 /* I2. */
-static void a_retry_keeps_its_node_and_gets_a_higher_generation(void **state)
+TEST(a_retry_keeps_its_node_and_gets_a_higher_generation)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_bound(&o);
     dc_plan_next(&o, &a);
     assert_int_equal(a.generation, 1);
@@ -339,12 +338,11 @@ static void a_retry_keeps_its_node_and_gets_a_higher_generation(void **state)
     assert_string_equal(a.node, "node-1");
 }
 
-static void a_retry_waits_for_the_rest_of_its_backoff(void **state)
+TEST(a_retry_waits_for_the_rest_of_its_backoff)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_failed(&o);
     o.fill.at_ms = AT_MS - 100;
     dc_plan_next(&o, &a);
@@ -359,12 +357,11 @@ static void a_retry_waits_for_the_rest_of_its_backoff(void **state)
 }
 
 /* It is capped at about a minute. */
-static void the_backoff_grows_with_attempts_that_make_no_progress(void **state)
+TEST(the_backoff_grows_with_attempts_that_make_no_progress)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_failed(&o);
     o.jitter = 255;
     for (unsigned idle = 0; idle < 100000; idle = idle * 3 + 1) {
@@ -423,11 +420,10 @@ static void check_decision(const struct dc_observed *o, const char *correct)
     assert_null(strstr(a.report.message, "given up"));
 }
 
-static void each_error_kind_has_its_retry_decision(void **state)
+TEST(each_error_kind_has_its_retry_decision)
 {
     struct dc_observed o;
 
-    (void)state;
 #define X(name, grpc, retry, reason) +1
     assert_int_equal(DC_LEN(decisions), 0 DC_ERR_KINDS(X)); /* Every kind of error has a row. */
 #undef X
@@ -454,13 +450,12 @@ static void each_error_kind_has_its_retry_decision(void **state)
     }
 }
 
-static void an_error_message_ends_with_one_remedy(void **state)
+TEST(an_error_message_ends_with_one_remedy)
 {
     struct dc_cause cause = {.problem = DC_PROBLEM_CREDENTIALS};
     struct dc_observed o;
     struct dc_action a = {0};
 
-    (void)state;
     at_failed(&o);
     o.source.secret = "web";
     plan_report_remedy(&o, "AccessDenied", "401", cause, &a);
@@ -476,18 +471,4 @@ static void an_error_message_ends_with_one_remedy(void **state)
     o.cache.is_cache_pvc = true;
     plan_report_remedy(&o, "Unsupported", "convert it", (struct dc_cause){0}, &a);
     assert_string_equal(a.report.message, "convert it");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_backoff_grows_with_attempts_that_make_no_progress),
-        cmocka_unit_test(each_error_kind_has_its_retry_decision),
-        cmocka_unit_test(transfer_decisions_match_the_golden_file),
-        cmocka_unit_test(a_retry_keeps_its_node_and_gets_a_higher_generation),
-        cmocka_unit_test(a_retry_waits_for_the_rest_of_its_backoff),
-        cmocka_unit_test(an_error_message_ends_with_one_remedy),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

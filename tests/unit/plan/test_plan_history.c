@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_history.c - volumes of which the agents know more than a restored etcd. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define HISTORY(what) o->volume.history = DC_HISTORY_##what
@@ -83,18 +84,9 @@
 
 CASES(PLAN_CHANGE)
 
-static void decisions_after_an_etcd_restore_match_the_golden_file(void **state)
+TEST(decisions_after_an_etcd_restore_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("history", cases, DC_LEN(cases));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decisions_after_an_etcd_restore_match_the_golden_file)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_import.c - what happens to an Import that no PVC references. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                           \
@@ -33,7 +34,7 @@ CASES(CHANGE)
 
 #define ROW(name, action, reason, change) {#name, change_##name, DC_ACT_##action, reason},
 
-static void an_import_is_probed_again_after_a_temporary_error(void **state)
+TEST(an_import_is_probed_again_after_a_temporary_error)
 {
     static const struct {
         const char *name;
@@ -42,7 +43,6 @@ static void an_import_is_probed_again_after_a_temporary_error(void **state)
         const char *reason;
     } rows[] = {CASES(ROW)};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_observed o;
         struct dc_action a;
@@ -61,12 +61,4 @@ static void an_import_is_probed_again_after_a_temporary_error(void **state)
         if (a.kind == DC_ACT_REST && !o.source.refusal[0] && o.agents.any_node[0])
             assert_int_not_equal(a.wait_ms, 0);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_import_is_probed_again_after_a_temporary_error)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

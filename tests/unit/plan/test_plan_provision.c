@@ -3,6 +3,7 @@
  * unit/plan/test_plan_provision.c - a temporary PVC before it is populated: waiting, lost,
  * taken or failed.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                               \
@@ -167,20 +168,18 @@
 
 CASES(PLAN_CHANGE)
 
-static void provisioning_decisions_match_the_golden_file(void **state)
+TEST(provisioning_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("provision", cases, DC_LEN(cases));
 }
 
-static void only_failures_count_as_discarded_volumes(void **state)
+TEST(only_failures_count_as_discarded_volumes)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_failed(&o);
     o.temporary_pvc.phase = DC_TEMPORARY_PVC_LOST;
     dc_plan_next(&o, &a);
@@ -205,14 +204,4 @@ static void only_failures_count_as_discarded_volumes(void **state)
     dc_plan_next(&o, &a);
     assert_int_equal(a.kind, DC_ACT_DELETE_TEMPORARY_PVC);
     assert_true(a.rejects_node && !a.discards);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(provisioning_decisions_match_the_golden_file),
-        cmocka_unit_test(only_failures_count_as_discarded_volumes),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

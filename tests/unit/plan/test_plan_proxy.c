@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_proxy.c - what happens to a proxy PVC that is served, edited, copied or deleted. */
+#include "lib/test.h"
 #include "plan/supply_proxy.h"
 #include "plan_fixture.h"
 
@@ -22,9 +23,8 @@ static const struct dc_proxy_facts as_created = {.requester = DC_REQUESTER_WAITS
         assert_int_equal(dc_plan_proxy(&f), DC_PROXY_##step); \
     } while (0)
 
-static void a_proxy_pvc_hands_over_its_volume_and_is_deleted(void **state)
+TEST(a_proxy_pvc_hands_over_its_volume_and_is_deleted)
 {
-    (void)state;
     EXPECT(AWAIT_VOLUME, MAY_SHARE);
     EXPECT(AWAIT_VOLUME, RELEASED);
     EXPECT(MOVE_VOLUME, NEW_VOLUME);
@@ -35,9 +35,8 @@ static void a_proxy_pvc_hands_over_its_volume_and_is_deleted(void **state)
     EXPECT(REST, DELETED(0), RELEASED);
 }
 
-static void takes_no_volume_that_a_user_could_choose(void **state)
+TEST(takes_no_volume_that_a_user_could_choose)
 {
-    (void)state;
     EXPECT(DELETE, NEW_VOLUME, RELEASED, f.has_expected_spec = false);
     EXPECT(DELETE, NEW_VOLUME, RELEASED, f.in_expected_place = false);
     EXPECT(KEEP_VOLUME, NEW_VOLUME, f.is_unbindable = false);
@@ -45,9 +44,8 @@ static void takes_no_volume_that_a_user_could_choose(void **state)
     EXPECT(DELETE, f.volume = DC_PROXY_VOLUME_RELEASED, RELEASED);
 }
 
-static void waits_for_a_late_volume(void **state)
+TEST(waits_for_a_late_volume)
 {
-    (void)state;
     EXPECT(MOVE_VOLUME, DELETED(0), NEW_VOLUME);
     EXPECT(AWAIT_VOLUME, DELETED(59999));
     EXPECT(DROP_FINALIZER, DELETED(60000));
@@ -57,23 +55,10 @@ static void waits_for_a_late_volume(void **state)
     EXPECT(DROP_FINALIZER, DELETED(60000), MAY_SHARE, f.provisioning_has_failed = true);
 }
 
-static void keeps_a_directory_that_others_may_use(void **state)
+TEST(keeps_a_directory_that_others_may_use)
 {
-    (void)state;
     EXPECT(KEEP_VOLUME, NEW_VOLUME, MAY_SHARE, f.requester = DC_REQUESTER_GONE);
     EXPECT(DROP_FINALIZER, NEW_VOLUME, MAY_SHARE, f.requester = DC_REQUESTER_GONE,
            f.volume_is_kept = true);
     EXPECT(DELETE, MAY_SHARE, f.requester = DC_REQUESTER_SERVED, f.in_expected_place = false);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_proxy_pvc_hands_over_its_volume_and_is_deleted),
-        cmocka_unit_test(takes_no_volume_that_a_user_could_choose),
-        cmocka_unit_test(waits_for_a_late_volume),
-        cmocka_unit_test(keeps_a_directory_that_others_may_use),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_quota.c - which actions wait for quota, and what the user is told. */
+#include "lib/test.h"
 #include "plan/plan_quota.h"
 #include "plan_fixture.h"
 
-static void only_actions_that_need_new_storage_wait_for_a_quota(void **state)
+TEST(only_actions_that_need_new_storage_wait_for_a_quota)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_resolve(&o);
     dc_plan_next(&o, &a);
     assert_true(dc_plan_needs_quota(&o, &a));
@@ -30,12 +30,11 @@ static void only_actions_that_need_new_storage_wait_for_a_quota(void **state)
     }
 }
 
-static void a_proxy_pvc_rejected_by_a_quota_is_explained(void **state)
+TEST(a_proxy_pvc_rejected_by_a_quota_is_explained)
 {
     const struct dc_observed o = {.proxy.ns = "team"};
     struct dc_action a = {.kind = DC_ACT_CREATE_WORKER, .report.reason = "ApiRefused"};
 
-    (void)state;
     dc_plan_explain_quota(&o, "forbidden: exceeded quota: pods", &a);
     a.kind = DC_ACT_CREATE_PROXY;
     dc_plan_explain_quota(&o, "denied by a policy", &a);
@@ -44,13 +43,4 @@ static void a_proxy_pvc_rejected_by_a_quota_is_explained(void **state)
     assert_string_equal(a.report.reason, "ApiRefused");
     assert_non_null(strstr(a.report.message, "second PVC in namespace team"));
     assert_non_null(strstr(a.report.message, "exceeded quota: storage"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_actions_that_need_new_storage_wait_for_a_quota),
-        cmocka_unit_test(a_proxy_pvc_rejected_by_a_quota_is_explained)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

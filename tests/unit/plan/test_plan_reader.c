@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_reader.c - copies through a reader pod. test_plan_clone.c chooses that route. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define READER(use, its_state) \
@@ -114,13 +115,12 @@ static void at_paused(struct dc_observed *o)
 CASES(PLAN_CHANGE)
 static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-static void reader_decisions_match_the_golden_file(void **state)
+TEST(reader_decisions_match_the_golden_file)
 {
-    (void)state;
     plan_table("reader", cases, DC_LEN(cases));
 }
 
-static void a_paused_copy_is_prepared_only_after_its_trial(void **state)
+TEST(a_paused_copy_is_prepared_only_after_its_trial)
 {
     static const enum dc_preparation expected[] = {[DC_OBS_READER_WAITS] = DC_PREPARATION_NONE,
                                                    [DC_OBS_READER_READY] = DC_AWAITS_SOURCE,
@@ -129,7 +129,6 @@ static void a_paused_copy_is_prepared_only_after_its_trial(void **state)
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_paused(&o);
     o.reader.requested = DC_READS_TRIAL;
     for (size_t i = DC_OBS_READER_WAITS; i < DC_LEN(expected); i++) {
@@ -140,12 +139,11 @@ static void a_paused_copy_is_prepared_only_after_its_trial(void **state)
 }
 
 /* Withdrawing the request hides that the reader was blocked. */
-static void a_change_of_route_is_recorded(void **state)
+TEST(a_change_of_route_is_recorded)
 {
     struct dc_observed observed, *o = &observed;
     struct dc_action a;
 
-    (void)state;
     at_paused(o);
     BLOCKED(TRIAL);
     DECLARED;
@@ -153,12 +151,11 @@ static void a_change_of_route_is_recorded(void **state)
     assert_true(a.gives_up);
 }
 
-static void a_denied_root_reader_keeps_its_error(void **state)
+TEST(a_denied_root_reader_keeps_its_error)
 {
     struct dc_observed observed, *o = &observed;
     struct dc_action a;
 
-    (void)state;
     at_copying(o);
     DENIED;
     dc_plan_next(o, &a);
@@ -167,27 +164,13 @@ static void a_denied_root_reader_keeps_its_error(void **state)
 }
 
 /* Deleting the worker pod could otherwise make the attempt look as if it had read nothing. */
-static void possible_writes_are_recorded(void **state)
+TEST(possible_writes_are_recorded)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_copying(&o);
     o.origin.writes = DC_WRITES_POSSIBLE;
     dc_plan_next(&o, &a);
     assert_true(a.gives_up);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(possible_writes_are_recorded),
-        cmocka_unit_test(reader_decisions_match_the_golden_file),
-        cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_trial),
-        cmocka_unit_test(a_change_of_route_is_recorded),
-        cmocka_unit_test(a_denied_root_reader_keeps_its_error),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * unit/plan/test_plan_rebind.c - from a populated temporary PVC to a bound PVC, and the
  * cleanup.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                               \
@@ -121,18 +122,9 @@
 
 CASES(PLAN_CHANGE)
 
-static void rebind_decisions_match_the_golden_file(void **state)
+TEST(rebind_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("rebind", cases, DC_LEN(cases));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rebind_decisions_match_the_golden_file)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

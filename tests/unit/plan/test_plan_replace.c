@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_replace.c - when a fill that keeps failing gets another volume and node. */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 static void at_failing(struct dc_observed *o)
@@ -127,18 +128,9 @@ static void at_unattached(struct dc_observed *o)
 
 CASES(PLAN_CHANGE)
 
-static void volume_replacement_decisions_match_the_golden_file(void **state)
+TEST(volume_replacement_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("replace", cases, DC_LEN(cases));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(volume_replacement_decisions_match_the_golden_file)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_shared_worker.c - how long PVCs that share a worker pod wait for each other. */
+#include "lib/test.h"
 #include "plan/shared_worker.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 
 #define NOW  100000u
 #define MANY 10000u
 
-static void a_shared_pod_waits_briefly_for_more_pvcs(void **state)
+TEST(a_shared_pod_waits_briefly_for_more_pvcs)
 {
     static const struct {
         const char *name;
@@ -32,7 +27,6 @@ static void a_shared_pod_waits_briefly_for_more_pvcs(void **state)
         {"enough", 100, 0, DC_SHARED_WORKER_MAX, MANY, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_worker_candidates crowd = {NOW, NOW - rows[i].first, NOW - rows[i].last,
                                                    rows[i].n, rows[i].more};
@@ -42,7 +36,7 @@ static void a_shared_pod_waits_briefly_for_more_pvcs(void **state)
     }
 }
 
-static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
+TEST(a_shared_pod_is_kept_while_other_pvcs_use_it)
 {
     static const struct {
         const char *name;
@@ -60,7 +54,6 @@ static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
         {"it does not run", 0, 0, 3, false, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_worker_users users = {NOW, NOW - rows[i].done, NOW - rows[i].last,
                                               rows[i].busy, rows[i].runs};
@@ -70,7 +63,7 @@ static void a_shared_pod_is_kept_while_other_pvcs_use_it(void **state)
     }
 }
 
-static void a_shared_pod_that_does_not_start_is_left_after_a_timeout(void **state)
+TEST(a_shared_pod_that_does_not_start_is_left_after_a_timeout)
 {
     static const struct {
         const char *name;
@@ -86,7 +79,6 @@ static void a_shared_pod_that_does_not_start_is_left_after_a_timeout(void **stat
         {"the image cannot be pulled", "WorkerImageNotPulled", 60000, 60000},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         print_message("%s\n", rows[i].name);
         assert_int_equal(dc_shared_worker_start_ms(NOW, NOW - rows[i].since, rows[i].reason),
@@ -94,15 +86,4 @@ static void a_shared_pod_that_does_not_start_is_left_after_a_timeout(void **stat
     }
     assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 1000), 9000);
     assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 10000), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_shared_pod_waits_briefly_for_more_pvcs),
-        cmocka_unit_test(a_shared_pod_is_kept_while_other_pvcs_use_it),
-        cmocka_unit_test(a_shared_pod_that_does_not_start_is_left_after_a_timeout),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

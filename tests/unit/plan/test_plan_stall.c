@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_stall.c - which waits become warnings, and when. */
+#include "lib/test.h"
 #include "plan/plan.h"
 #include "plan_fixture.h"
 
@@ -16,12 +17,11 @@ static struct dc_action plan_after(struct dc_stall *stall, struct dc_observed *o
     return a;
 }
 
-static void a_wait_without_progress_becomes_a_warning(void **state)
+TEST(a_wait_without_progress_becomes_a_warning)
 {
     static void (*const stations[])(struct dc_observed * o) = {at_pending, at_running,
                                                                at_rebound};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(stations); i++) {
         struct dc_stall stall = {0};
         struct dc_observed o;
@@ -37,12 +37,11 @@ static void a_wait_without_progress_becomes_a_warning(void **state)
     }
 }
 
-static void progress_and_waiting_for_a_user_are_not_stalls(void **state)
+TEST(progress_and_waiting_for_a_user_are_not_stalls)
 {
     struct dc_stall stall = {0};
     struct dc_observed o;
 
-    (void)state;
     at_running(&o);
     for (uint64_t pulled = 0; pulled < 3; pulled++)
         assert_int_equal(plan_after(&stall, &o, STALL_MS, pulled).report.event, DC_EVENT_NONE);
@@ -52,7 +51,7 @@ static void progress_and_waiting_for_a_user_are_not_stalls(void **state)
         assert_int_equal(plan_after(&stall, &o, STALL_MS, 0).report.event, DC_EVENT_NORMAL);
 }
 
-static void expected_waits_are_not_reported_as_stalls(void **state)
+TEST(expected_waits_are_not_reported_as_stalls)
 {
     static const struct dc_action actions[] = {
         {.kind = DC_ACT_DROP_FINALIZER, .report = {.phase = DC_PHASE_Filling}},
@@ -69,7 +68,6 @@ static void expected_waits_are_not_reported_as_stalls(void **state)
     };
     struct dc_observed o;
 
-    (void)state;
     at_running(&o);
     for (size_t i = 0; i < DC_LEN(actions); i++) {
         struct dc_stall stall = {0};
@@ -84,7 +82,7 @@ static void expected_waits_are_not_reported_as_stalls(void **state)
     }
 }
 
-static void the_stall_timer_keeps_an_earlier_wake_time(void **state)
+TEST(the_stall_timer_keeps_an_earlier_wake_time)
 {
     struct dc_action a = {.kind = DC_ACT_REST,
                           .report = {.phase = DC_PHASE_Filling, .reason = "Filling"},
@@ -92,19 +90,7 @@ static void the_stall_timer_keeps_an_earlier_wake_time(void **state)
     struct dc_stall stall = {0};
     struct dc_observed o;
 
-    (void)state;
     at_running(&o);
     dc_stall_check(&stall, &o, 0, &a);
     assert_int_equal(a.wait_ms, 5);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_wait_without_progress_becomes_a_warning),
-        cmocka_unit_test(progress_and_waiting_for_a_user_are_not_stalls),
-        cmocka_unit_test(expected_waits_are_not_reported_as_stalls),
-        cmocka_unit_test(the_stall_timer_keeps_an_earlier_wake_time)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * test_plan_steps.c - single steps of the plan: the fields that the golden files omit, and the
  * facts that decide a step on their own.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #include "plan/steps.h"
@@ -64,9 +65,8 @@ static void at_probe_failure(struct dc_observed *ret)
     ret->probe.reason = "SourceCorrupt";
 }
 
-static void an_error_has_its_remedy(void **state)
+TEST(an_error_has_its_remedy)
 {
-    (void)state;
     CASE("an invalid source", resolve, o->source.refusal = "bad",
          plan_validate(o, a) && REMEDY(SPEC));
     CASE("a PVC smaller than the image", resolve, o->claim.request_bytes = 1,
@@ -98,9 +98,8 @@ static void an_error_has_its_remedy(void **state)
          plan_conclude_fill(o, a) && REASON("FilesNotVerified"));
 }
 
-static void directories_need_as_much_space_as_files(void **state)
+TEST(directories_need_as_much_space_as_files)
 {
-    (void)state;
     CASE("files", resolve, (o->claim.block = false, o->probe.files = 200000),
          plan_validate(o, a) && REASON("ClaimTooSmall"));
     const struct dc_report of_files = a->report;
@@ -109,9 +108,8 @@ static void directories_need_as_much_space_as_files(void **state)
          plan_validate(o, a) && MENTIONS(of_files.message));
 }
 
-static void a_problem_is_a_warning_in_the_right_phase(void **state)
+TEST(a_problem_is_a_warning_in_the_right_phase)
 {
-    (void)state;
     CASE("an Import that can be edited", probe_failure,
          o->probe.cause.problem = DC_PROBLEM_CHECKSUM,
          plan_validate(o, a) && MENTIONS("Decant then retries") && REPORTS(Failed, WARNING));
@@ -156,9 +154,8 @@ static void a_problem_is_a_warning_in_the_right_phase(void **state)
     (PRIVATE, o->fill.contact_failures = 17, \
      o->writer.unreachable = o->writer.has_other_node = true)
 
-static void an_attempt_is_given_up_only_for_a_reason(void **state)
+TEST(an_attempt_is_given_up_only_for_a_reason)
 {
-    (void)state;
     CASE("a retry after one failure", pending, (RETRY, o->driver_wait.failures = 1),
          plan_retry_stuck(o, a) && a->gives_up);
     CASE("a retry while detaching", attached,
@@ -199,9 +196,8 @@ static void an_attempt_is_given_up_only_for_a_reason(void **state)
 
 #define UNINSTALL o->releasing = true
 
-static void a_populated_volume_is_handed_over(void **state)
+TEST(a_populated_volume_is_handed_over)
 {
-    (void)state;
     CASE("uninstalling with a bound PVC", resolve, (UNINSTALL, o->claim.volume_name = "v-1"),
          !plan_uninstall(o, a));
     CASE("with a lost PVC", resolve, (UNINSTALL, o->claim.lost = true), !plan_uninstall(o, a));
@@ -224,9 +220,8 @@ static void a_populated_volume_is_handed_over(void **state)
 #define POD_DELETED   (o->worker.deleting = true, o->export.node = "node-2")
 #define IDLE_UPLOAD   (o->fill.state = DC_FILL_FAILED, o->fill.use = DC_USE_IDLE)
 
-static void a_writer_is_replaced_with_the_right_facts(void **state)
+TEST(a_writer_is_replaced_with_the_right_facts)
 {
-    (void)state;
     CASE("the driver has not caused the failure", failed, MAY_FALL_BACK,
          plan_write_by_agent(o, a) && !REASON("DirectModeFailed"));
     CASE("it has refused only an earlier try", running,
@@ -265,9 +260,8 @@ static void a_writer_is_replaced_with_the_right_facts(void **state)
     (plan_choose_route(o, DC_STRATEGY_##strategy).writer == DC_WRITER_##name)
 #define BY_POD (o->class.direct = false, o->worker.has_template = true)
 
-static void a_clone_takes_the_cheapest_correct_route(void **state)
+TEST(a_clone_takes_the_cheapest_correct_route)
 {
-    (void)state;
     CASE("a spare", clone, o->cache.spare = true, WRITER(CSI, NONE));
     CASE("a larger PVC whose end reads as zeros", clone, o->origin.bytes = DC_MIB,
          WRITER(CSI, DRIVER));
@@ -298,9 +292,8 @@ static void a_clone_takes_the_cheapest_correct_route(void **state)
 #define COPIES     o->origin.requested_strategy = DC_STRATEGY_COPY
 #define CACHE_GONE o->cache.gone = o->temporary_pvc.ours = true
 
-static void the_cache_matters_only_to_pvcs_that_use_it(void **state)
+TEST(the_cache_matters_only_to_pvcs_that_use_it)
 {
-    (void)state;
     CASE("a copy of a smaller image", cached, (COPIES, plan_cache(o, a)),
          strstr(a->why, "smaller"));
     CASE("a copy that a Clone requests", cached,
@@ -351,9 +344,8 @@ static bool plan_eviction(uint64_t ms)
 #define SPARES_USE_QUOTA \
     (o->shortage.lacks = DC_LACKS_QUOTA, o->shortage.evictable = DC_EVICTABLE_IDLE)
 
-static void the_cache_gives_way_when_it_causes_trouble(void **state)
+TEST(the_cache_gives_way_when_it_causes_trouble)
 {
-    (void)state;
     CASE("cloning fails", cached, FAILS,
          plan_eviction(0) && DOES(GIVE_UP_CACHE) && REPORTS(Pending, NONE) &&
              REASON("Broken") && !a->report.error && a->refused == DC_REFUSED_NOTHING);
@@ -377,11 +369,10 @@ static void the_cache_gives_way_when_it_causes_trouble(void **state)
          plan_eviction(0) && DOES(PROBE));
 }
 
-static void an_action_restarts_the_stall_timer(void **state)
+TEST(an_action_restarts_the_stall_timer)
 {
     struct dc_stall stall = {0};
 
-    (void)state;
     CASE("a wait", running, (dc_plan_next(o, a), dc_stall_check(&stall, o, 0, a)), DOES(REST));
     CASE("an action", fill, (dc_plan_next(o, a), dc_stall_check(&stall, o, 0, a)),
          DOES(START_FILL));
@@ -392,22 +383,4 @@ static void an_action_restarts_the_stall_timer(void **state)
          (o->now_ms *= 3, o->fill.durable_bytes++, dc_plan_next(o, a),
           dc_stall_check(&stall, o, 1, a)),
          REPORTS(Filling, NONE));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_error_has_its_remedy),
-        cmocka_unit_test(directories_need_as_much_space_as_files),
-        cmocka_unit_test(a_problem_is_a_warning_in_the_right_phase),
-        cmocka_unit_test(an_attempt_is_given_up_only_for_a_reason),
-        cmocka_unit_test(a_populated_volume_is_handed_over),
-        cmocka_unit_test(a_writer_is_replaced_with_the_right_facts),
-        cmocka_unit_test(a_clone_takes_the_cheapest_correct_route),
-        cmocka_unit_test(the_cache_matters_only_to_pvcs_that_use_it),
-        cmocka_unit_test(the_cache_gives_way_when_it_causes_trouble),
-        cmocka_unit_test(an_action_restarts_the_stall_timer),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

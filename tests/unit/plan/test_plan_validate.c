@@ -3,6 +3,7 @@
  * unit/plan/test_plan_validate.c - what is refused, awaited and done before the temporary PVC
  * exists.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 /* The probe has chosen a backup that just fits. */
@@ -217,21 +218,19 @@ static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigne
 
 CASES(PLAN_CHANGE)
 
-static void validation_decisions_match_the_golden_file(void **state)
+TEST(validation_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("validate", cases, DC_LEN(cases));
 }
 
 /* The probe then runs on that node too. */
-static void a_node_is_chosen_only_if_the_class_waits_for_one(void **state)
+TEST(a_node_is_chosen_only_if_the_class_waits_for_one)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_consumer(&o);
     o.agents.any_node = "node-0";
     dc_plan_next(&o, &a);
@@ -253,12 +252,11 @@ static void a_node_is_chosen_only_if_the_class_waits_for_one(void **state)
     assert_string_equal(a.node, "node-2");
 }
 
-static void a_pvc_that_is_too_small_is_told_the_required_size(void **state)
+TEST(a_pvc_that_is_too_small_is_told_the_required_size)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_resolve(&o);
     o.claim.request_bytes = 32 * DC_MIB;
     dc_plan_next(&o, &a);
@@ -268,25 +266,12 @@ static void a_pvc_that_is_too_small_is_told_the_required_size(void **state)
     assert_non_null(strstr(a.report.message, "at least 78Mi"));
 }
 
-static void the_backoff_stays_within_its_bounds(void **state)
+TEST(the_backoff_stays_within_its_bounds)
 {
-    (void)state;
     assert_int_equal(dc_plan_backoff_ms(0, 0), 375);
     assert_int_equal(dc_plan_backoff_ms(1, 0), 375);
     assert_int_equal(dc_plan_backoff_ms(1, 255), 625);
     assert_int_equal(dc_plan_backoff_ms(2, 0), 750);
     assert_int_equal(dc_plan_backoff_ms(1000, 0), 45000);
     assert_int_equal(dc_plan_backoff_ms(1000, 255), 75000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(validation_decisions_match_the_golden_file),
-        cmocka_unit_test(a_node_is_chosen_only_if_the_class_waits_for_one),
-        cmocka_unit_test(a_pvc_that_is_too_small_is_told_the_required_size),
-        cmocka_unit_test(the_backoff_stays_within_its_bounds),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * unit/plan/test_plan_worker.c - volumes that worker pods populate: before the pod exists,
  * while it runs, and afterwards.
  */
+#include "lib/test.h"
 #include "plan_fixture.h"
 
 #define NO_POD(o) ((o)->worker.state = DC_WORKER_NONE)
@@ -323,35 +324,23 @@
 
 CASES(PLAN_CHANGE)
 
-static void worker_pod_decisions_match_the_golden_file(void **state)
+TEST(worker_pod_decisions_match_the_golden_file)
 {
     static const struct plan_case cases[] = {CASES(PLAN_ROW)};
 
-    (void)state;
     plan_table("worker", cases, DC_LEN(cases));
 }
 
 /* What the temporary PVC is made for is on the temporary PVC from the start. */
-static void the_writer_is_recorded_when_the_temporary_pvc_is_created(void **state)
+TEST(the_writer_is_recorded_when_the_temporary_pvc_is_created)
 {
     struct dc_observed o;
     struct dc_action a;
 
-    (void)state;
     at_unlisted(&o);
     dc_plan_next(&o, &a);
     assert_true(dc_writer_is_pod(a.route.writer));
     at_resolve(&o);
     dc_plan_next(&o, &a);
     assert_false(dc_writer_is_pod(a.route.writer));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(worker_pod_decisions_match_the_golden_file),
-        cmocka_unit_test(the_writer_is_recorded_when_the_temporary_pvc_is_created),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

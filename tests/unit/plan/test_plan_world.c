@@ -7,6 +7,7 @@
  * must lead to a good end without further faults. A violation is printed with the steps that
  * lead to it. Arguments select models by words in their names.
  */
+#include "lib/test.h"
 #include "plan_uploads.h"
 
 #include <stdio.h>
@@ -285,11 +286,10 @@ static const struct {
 
 static const char *only; /* The selection from the command line. */
 
-static void every_order_of_events_keeps_the_invariants(void **state)
+TEST(every_order_of_events_keeps_the_invariants)
 {
     size_t sum = 0;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(worlds); i++) {
         if (only && !strstr(worlds[i].name, only))
             continue;
@@ -304,9 +304,6 @@ static void every_order_of_events_keeps_the_invariants(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_order_of_events_keeps_the_invariants)};
-
     only = argc > 1 ? argv[1] : NULL;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

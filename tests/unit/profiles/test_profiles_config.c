@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_profiles_config.c - CDIConfig follows the CDI object that counts. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "profiles/profiles.h"
 
 #define CDI(name, created, label, spec)                                     \
@@ -25,7 +20,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
+TEST(the_cdi_config_is_derived_from_the_cdi_object)
 {
     static const struct {
         const char *name;
@@ -50,7 +45,6 @@ static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
     };
     dc_autojson json_t *classes = parse("[\"a\",\"b\"]");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *spec = rows[i].config ? parse(rows[i].config) : json_object();
         dc_autojson json_t *cdi =
@@ -73,7 +67,7 @@ static void the_cdi_config_is_derived_from_the_cdi_object(void **state)
     assert_int_equal(dc_cdi_overhead(NULL, "a"), 60);
 }
 
-static void one_of_several_cdi_objects_takes_precedence(void **state)
+TEST(one_of_several_cdi_objects_takes_precedence)
 {
     static const char *const in_order[] = {
         CDI("old", "2026-01-01T00:00:00Z", "", ""),
@@ -82,7 +76,6 @@ static void one_of_several_cdi_objects_takes_precedence(void **state)
         CDI("cdi", "2025-01-01T00:00:00Z", OURS, ""),
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(in_order); i++)
         for (size_t k = 0; k < DC_LEN(in_order); k++) {
             dc_autojson json_t *a = parse(in_order[i]), *b = parse(in_order[k]);
@@ -93,12 +86,11 @@ static void one_of_several_cdi_objects_takes_precedence(void **state)
         }
 }
 
-static void only_the_effective_cdi_object_is_deployed(void **state)
+TEST(only_the_effective_cdi_object_is_deployed)
 {
     dc_autojson json_t *cdi = parse(CDI("a", "", "", ""));
     dc_autojson json_t *status = dc_cdi_status_make(cdi, true, "now");
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(status, "phase"), "Deployed");
     assert_string_equal(dc_json_text_or_empty(status, "observedVersion"), "v1.66.0");
     assert_true(json_object_set(cdi, "status", status) == 0 &&
@@ -118,7 +110,7 @@ static const char *find_ignored(const json_t *status)
 }
 
 /* Each row has one setting, and the start of its message. */
-static void each_setting_without_effect_is_reported(void **state)
+TEST(each_setting_without_effect_is_reported)
 {
     static const struct {
         const char *spec, *named;
@@ -139,7 +131,6 @@ static void each_setting_without_effect_is_reported(void **state)
          "the feature gate BootcImageImport has"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *cdi = json_pack("{so}", "spec", parse(rows[i].spec));
         dc_autojson json_t *status = dc_cdi_status_make(cdi, true, "now");
@@ -151,29 +142,15 @@ static void each_setting_without_effect_is_reported(void **state)
     }
 }
 
-static void a_long_list_of_ignored_settings_is_truncated(void **state)
+TEST(a_long_list_of_ignored_settings_is_truncated)
 {
     dc_autojson json_t *cdi = parse("{\"spec\":{}}");
     char name[32];
 
-    (void)state;
     for (int i = 0; i < 200; i++) {
         (void)snprintf(name, sizeof name, "\u00e4\u00e4\u00e4%d", i);
         assert_true(dc_json_put(json_object_get(cdi, "spec"), name, json_true()));
     }
     dc_autojson json_t *status = dc_cdi_status_make(cdi, true, "now");
     assert_string_equal(strrchr(find_ignored(status), ';'), "; more settings have no effect");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_cdi_config_is_derived_from_the_cdi_object),
-        cmocka_unit_test(one_of_several_cdi_objects_takes_precedence),
-        cmocka_unit_test(only_the_effective_cdi_object_is_deployed),
-        cmocka_unit_test(each_setting_without_effect_is_reported),
-        cmocka_unit_test(a_long_list_of_ignored_settings_is_truncated),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

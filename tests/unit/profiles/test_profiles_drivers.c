@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_profiles_drivers.c - which row of the table belongs to a storage class. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "profiles/profiles.h"
 #include "runtime/storage/drivers.h"
 
-static void the_first_matching_rule_gives_the_profile_defaults(void **state)
+TEST(the_first_matching_rule_gives_the_profile_defaults)
 {
     static const struct {
         const char *provisioner, *parameters;
@@ -44,7 +39,6 @@ static void the_first_matching_rule_gives_the_profile_defaults(void **state)
         {"csi.trident.netapp.io", "", DC_DRIVER_PARAMETERS_UNKNOWN, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_profile_defaults *driver;
         char text[256];
@@ -62,7 +56,7 @@ static void the_first_matching_rule_gives_the_profile_defaults(void **state)
 }
 
 /* Rook puts a namespace before the names of Ceph. */
-static void known_drivers_are_recognised_by_name(void **state)
+TEST(known_drivers_are_recognised_by_name)
 {
     static const char *const yes[] = {"rbd.csi.ceph.com", "rook-ceph.rbd.csi.ceph.com",
                                       "openshift-storage.cephfs.csi.ceph.com",
@@ -77,7 +71,6 @@ static void known_drivers_are_recognised_by_name(void **state)
                                      "smb.csi.k8s.io",
                                      "driver.longhorn.io"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(yes); i++)
         if (!dc_driver_traits(yes[i])->serves_agents)
             fail_msg("%s is not known", yes[i]);
@@ -101,13 +94,4 @@ static void known_drivers_are_recognised_by_name(void **state)
     assert_int_equal(dc_driver_traits("ebs.csi.aws.com")->safe_direct_mode, DC_TRAIT_UNKNOWN);
     assert_int_equal(dc_driver_traits("csi.unknown.example")->safe_direct_mode,
                      DC_TRAIT_UNKNOWN);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(known_drivers_are_recognised_by_name),
-        cmocka_unit_test(the_first_matching_rule_gives_the_profile_defaults)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

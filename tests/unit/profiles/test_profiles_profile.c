@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_profiles_profile.c - what people write in a StorageProfile comes before what is known about the driver. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "lib/test.h"
 #include "profiles/profiles.h"
 #include "runtime/storage/traits.h"
 
@@ -30,7 +25,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
+TEST(the_profile_status_reports_a_feasible_clone_strategy)
 {
     static const struct {
         const char *name;
@@ -72,7 +67,6 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
          "[" SET("ReadWriteOnce", "Block") "]", "copy", "snapshot", "RecognizedProvisioner"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *class = parse(rows[i].class), *profile = parse(rows[i].profile);
         dc_autojson json_t *sets = parse(rows[i].sets);
@@ -99,7 +93,7 @@ static void the_profile_status_reports_a_feasible_clone_strategy(void **state)
 }
 
 /* The property sets are those of Ceph. */
-static void the_property_set_that_fits_the_requested_modes_is_chosen(void **state)
+TEST(the_property_set_that_fits_the_requested_modes_is_chosen)
 {
     static const struct {
         const char *volume, *access;
@@ -114,7 +108,6 @@ static void the_property_set_that_fits_the_requested_modes_is_chosen(void **stat
     dc_autojson json_t *class = parse(CLASS("rbd.csi.ceph.com", ""));
     dc_autojson json_t *sets = dc_profile_get_property_sets(class, NULL, NULL);
 
-    (void)state;
     assert_int_equal(json_array_size(sets), 3);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *access = rows[i].access ? json_string(rows[i].access) : NULL;
@@ -124,7 +117,7 @@ static void the_property_set_that_fits_the_requested_modes_is_chosen(void **stat
     }
 }
 
-static void csi_driver_declares_access_modes(void **state)
+TEST(csi_driver_declares_access_modes)
 {
     dc_autojson json_t *class = parse(CLASS("csi.example.org", ""));
     dc_autojson json_t *drivers =
@@ -132,32 +125,18 @@ static void csi_driver_declares_access_modes(void **state)
                   DC_ANNOTATION_ACCESS_MODES, "RWX");
     dc_autojson json_t *sets = dc_profile_get_property_sets(class, drivers, NULL);
 
-    (void)state;
     assert_int_equal(json_array_size(sets), 1);
     assert_true(dc_json_strings_contain(dc_json_at(json_array_get(sets, 0), "accessModes"),
                                         "ReadWriteMany"));
 }
 
-static void a_profile_can_override_the_minimum_volume_size(void **state)
+TEST(a_profile_can_override_the_minimum_volume_size)
 {
     dc_autojson json_t *class = parse(CLASS("hspc.csi.hitachi.com", ""));
     dc_autojson json_t *profile =
         parse("{\"metadata\":{\"annotations\":{\"" DC_CDI_ANNOTATION_MIN_SIZE "\":\"2Gi\"}}}");
 
-    (void)state;
     assert_int_equal(dc_profile_min_bytes(NULL, NULL), 0);
     assert_int_equal(dc_profile_min_bytes(class, NULL), DC_GIB);
     assert_int_equal(dc_profile_min_bytes(class, profile), 2 * DC_GIB);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_profile_status_reports_a_feasible_clone_strategy),
-        cmocka_unit_test(the_property_set_that_fits_the_requested_modes_is_chosen),
-        cmocka_unit_test(csi_driver_declares_access_modes),
-        cmocka_unit_test(a_profile_can_override_the_minimum_volume_size),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

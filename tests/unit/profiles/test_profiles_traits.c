@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_profiles_traits.c - how parameters and annotations change the traits of a driver. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 
@@ -37,20 +31,18 @@ static struct dc_storage_traits with_parameter(const char *driver, const char *k
     return dc_class_traits(class, NULL);
 }
 
-static void unknown_storage_gets_safe_values(void **state)
+TEST(unknown_storage_gets_safe_values)
 {
     const struct dc_storage_traits t = dc_class_traits(NULL, NULL);
 
-    (void)state;
     assert_int_equal(t.lifetime, DC_LIFETIME_UNKNOWN);
     assert_int_equal(t.new_space, DC_SPACE_UNKNOWN);
     assert_false(t.snapshots_outlive_volume || t.snapshots_cross_zones || t.restores_at_once);
     assert_int_equal(t.block_modes | t.filesystem_modes | t.max_snapshots, 0);
 }
 
-static void valid_annotations_override(void **state)
+TEST(valid_annotations_override)
 {
-    (void)state;
     assert_int_equal(with_annotation(UNKNOWN, DC_ANNOTATION_OUTLIVES_NODES, "True").lifetime,
                      DC_OUTLIVES_NODES);
     assert_int_equal(with_annotation(EBS, DC_ANNOTATION_OUTLIVES_NODES, "false").lifetime,
@@ -81,9 +73,8 @@ static void valid_annotations_override(void **state)
                      DC_LOSSY);
 }
 
-static void invalid_annotations_are_ignored(void **state)
+TEST(invalid_annotations_are_ignored)
 {
-    (void)state;
     assert_int_equal(with_annotation(EBS, DC_ANNOTATION_OUTLIVES_NODES, "no").lifetime,
                      DC_OUTLIVES_NODES);
     assert_int_equal(
@@ -102,14 +93,13 @@ static json_t *make_drivers(const char *name, const char *key, const char *value
     return json_pack("[{s{ss s{ss}}}]", "metadata", "name", name, "annotations", key, value);
 }
 
-static void csi_driver_declares_traits_of_its_classes_and_pvs(void **state)
+TEST(csi_driver_declares_traits_of_its_classes_and_pvs)
 {
     dc_autojson json_t *drivers = make_drivers(UNKNOWN, DC_ANNOTATION_SAFE_DUPLICATES, "false");
     dc_autojson json_t *class = json_pack("{ss}", "provisioner", UNKNOWN);
     dc_autojson json_t *other_class = json_pack("{ss}", "provisioner", EBS);
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", UNKNOWN);
 
-    (void)state;
     assert_int_equal(dc_class_traits(class, NULL).safe_duplicates, DC_TRAIT_UNKNOWN);
     assert_int_equal(dc_class_traits(class, drivers).safe_duplicates, DC_TRAIT_NO);
     assert_int_equal(dc_class_traits(other_class, drivers).safe_duplicates, DC_TRAIT_UNKNOWN);
@@ -121,7 +111,7 @@ static void csi_driver_declares_traits_of_its_classes_and_pvs(void **state)
                      DC_TRAIT_NO);
 }
 
-static void storage_class_overrides_csi_driver(void **state)
+TEST(storage_class_overrides_csi_driver)
 {
     static const struct {
         const char *name, *annotation, *encrypted;
@@ -134,7 +124,6 @@ static void storage_class_overrides_csi_driver(void **state)
     };
     dc_autojson json_t *drivers = make_drivers(RBD, DC_ANNOTATION_ZEROED, "true");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *class =
             json_pack("{ss s{s{ss*}} s{ss*}}", "provisioner", RBD, "metadata", "annotations",
@@ -146,20 +135,18 @@ static void storage_class_overrides_csi_driver(void **state)
     }
 }
 
-static void csi_driver_overrides_the_table_except_for_block_metadata(void **state)
+TEST(csi_driver_overrides_the_table_except_for_block_metadata)
 {
     dc_autojson json_t *drivers = make_drivers(EBS, DC_ANNOTATION_EXACT_RESTORES, "false");
 
-    (void)state;
     assert_int_equal(dc_former_volume_traits(EBS, false, NULL, drivers).exact_restores,
                      DC_LOSSY);
     assert_int_equal(dc_former_volume_traits(EBS, true, NULL, drivers).exact_restores,
                      DC_EXACT);
 }
 
-static void class_parameters_change_a_drivers_traits(void **state)
+TEST(class_parameters_change_a_drivers_traits)
 {
-    (void)state;
     assert_int_equal(with_parameter(AZURE, "maxShares", "1").block_modes, DC_RWO);
     assert_int_equal(with_parameter(AZURE, "maxshares", "2").block_modes,
                      DC_RWO | DC_ROX | DC_RWX);
@@ -170,21 +157,19 @@ static void class_parameters_change_a_drivers_traits(void **state)
     assert_int_equal(with_parameter(RBD, "encrypted", "true").new_space, DC_SPACE_ERASED);
 }
 
-static void volumes_keep_their_own_driver(void **state)
+TEST(volumes_keep_their_own_driver)
 {
     dc_autojson json_t *class = json_pack("{ss}", "provisioner", "kubernetes.io/aws-ebs");
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", "topolvm.io");
     const struct dc_storage_traits in_tree = dc_volume_traits(NULL, class, NULL);
 
-    (void)state;
     assert_int_equal(dc_volume_traits(volume, class, NULL).lifetime, DC_LOST_WITH_NODE);
     assert_int_equal(in_tree.lifetime, DC_OUTLIVES_NODES);
     assert_false(in_tree.isolates_volumes || in_tree.serves_agents);
 }
 
-static void only_limits_on_the_count_are_recognised(void **state)
+TEST(only_limits_on_the_count_are_recognised)
 {
-    (void)state;
     assert_true(dc_is_snapshot_limit_error(
         "code = FailedPrecondition desc = volume v reaches the configured maximum (3)"));
     assert_true(dc_is_snapshot_limit_error("Too many snapshots"));
@@ -193,18 +178,17 @@ static void only_limits_on_the_count_are_recognised(void **state)
         dc_is_snapshot_limit_error("code = ResourceExhausted desc = no space for a snapshot"));
 }
 
-static void a_deleted_class_permits_no_deletion(void **state)
+TEST(a_deleted_class_permits_no_deletion)
 {
     dc_autojson json_t *class = json_pack("{ss}", "provisioner", "ebs.csi.aws.com");
     dc_autojson json_t *volume = json_pack("{s{ss s{ss}}}", "spec", "storageClassName", "gp3",
                                            "csi", "driver", "ebs.csi.aws.com");
 
-    (void)state;
     assert_true(dc_volume_traits(volume, class, NULL).snapshots_outlive_volume);
     assert_false(dc_volume_traits(volume, NULL, NULL).snapshots_outlive_volume);
 }
 
-static void snapshots_are_trusted_only_on_evidence(void **state)
+TEST(snapshots_are_trusted_only_on_evidence)
 {
     static const struct {
         const char *driver, *annotation, *value;
@@ -240,7 +224,6 @@ static void snapshots_are_trusted_only_on_evidence(void **state)
     const struct dc_storage_traits untested = {.exact_restores = DC_EXACT,
                                                .snapshots_outlive_volume = true};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_storage_traits t =
             with_annotation(rows[i].driver, rows[i].annotation, rows[i].value);
@@ -255,9 +238,8 @@ static void snapshots_are_trusted_only_on_evidence(void **state)
     assert_int_equal(dc_judge_snapshots(&untested), DC_SNAPSHOT_NEEDS_VOLUME);
 }
 
-static void parameters_limit_snapshots(void **state)
+TEST(parameters_limit_snapshots)
 {
-    (void)state;
     assert_int_equal(
         with_parameter("local.csi.openebs.io", "volgroup", "vg").snapshots_restorable,
         DC_TRAIT_NO);
@@ -279,11 +261,10 @@ static void parameters_limit_snapshots(void **state)
     assert_true(with_annotation(UNKNOWN, DC_ANNOTATION_SLOW_RESTORES, "true").restores_slowly);
 }
 
-static void losses_are_described(void **state)
+TEST(losses_are_described)
 {
     char text[DC_LOSS_TEXT_SIZE];
 
-    (void)state;
     assert_null(dc_describe_snapshot_loss(dc_driver_traits(CEPHFS), true, text));
     assert_string_equal(dc_describe_snapshot_loss(dc_driver_traits(CEPHFS), false, text),
                         "the storage does not preserve ACLs, extended attributes or hard links "
@@ -293,7 +274,7 @@ static void losses_are_described(void **state)
                         "or hard links when it restores a snapshot");
 }
 
-static void disks_are_exact(void **state)
+TEST(disks_are_exact)
 {
     static const struct {
         const char *driver, *volume_mode, *access_mode, *type;
@@ -307,7 +288,6 @@ static void disks_are_exact(void **state)
         {NFS, "Filesystem", "ReadWriteOnce", "ext4", DC_LOSSY},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *volume = json_pack(
             "{s{ss s[s] s{ss ss}}}", "spec", "volumeMode", rows[i].volume_mode, "accessModes",
@@ -318,26 +298,4 @@ static void disks_are_exact(void **state)
                     json_pack("{ss}", "share", "/data"));
         assert_true(i == 0 || dc_volume_traits(volume, NULL, NULL).exact_restores != DC_EXACT);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(snapshots_are_trusted_only_on_evidence),
-        cmocka_unit_test(parameters_limit_snapshots),
-        cmocka_unit_test(losses_are_described),
-        cmocka_unit_test(disks_are_exact),
-        cmocka_unit_test(a_deleted_class_permits_no_deletion),
-        cmocka_unit_test(only_limits_on_the_count_are_recognised),
-        cmocka_unit_test(volumes_keep_their_own_driver),
-        cmocka_unit_test(csi_driver_declares_traits_of_its_classes_and_pvs),
-        cmocka_unit_test(storage_class_overrides_csi_driver),
-        cmocka_unit_test(csi_driver_overrides_the_table_except_for_block_metadata),
-        cmocka_unit_test(class_parameters_change_a_drivers_traits),
-        cmocka_unit_test(invalid_annotations_are_ignored),
-        cmocka_unit_test(valid_annotations_override),
-        cmocka_unit_test(unknown_storage_gets_safe_values),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_profiles_view_protection.c - how the source volume of a read-only view is kept. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/view_protection.h"
 
@@ -55,7 +49,7 @@ static json_t *make_claim(unsigned flags)
         flags, DC_VIEW_SOURCE_##state, DC_PROTECTION_##step \
     }
 
-static void sources_are_kept_while_they_have_views(void **state)
+TEST(sources_are_kept_while_they_have_views)
 {
     static const struct {
         unsigned flags;
@@ -80,7 +74,6 @@ static void sources_are_kept_while_they_have_views(void **state)
         ROW(NO_CLAIM | RELEASED | KEPT_OTHERWISE | NO_VIEWS, PROTECTED, NO_CHANGE),
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const unsigned flags = rows[i].flags;
         dc_autojson json_t *volume = make_volume(flags), *claim = make_claim(flags);
@@ -90,12 +83,4 @@ static void sources_are_kept_while_they_have_views(void **state)
                                       flags & UNINSTALLING) != rows[i].step)
             fail_msg("row %zu", i);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sources_are_kept_while_they_have_views)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* How a disk is divided into the blocks of a backup chain. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "chain/index.h"
+#include "lib/test.h"
 #include "push/block_layout.h"
 
 #define PIECES(bytes) ((bytes) / DC_PACKING_PIECE)
@@ -32,7 +27,7 @@ static bool never_stops(void *arg, struct dc_err *err)
     return false;
 }
 
-static void the_block_size_follows_the_amount_of_data(void **state)
+TEST(the_block_size_follows_the_amount_of_data)
 {
     static const struct {
         uint64_t disk, data, block;
@@ -45,7 +40,6 @@ static void the_block_size_follows_the_amount_of_data(void **state)
     const struct dc_tree_reader_ops ops = {.read = read_disk};
     struct dc_tree_reader reader = {.ops = &ops};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_exported_disk disk = {.disk = {.tree = &reader, .size = rows[i].disk}};
         const struct dc_export_cancel_hook watch = {.stopped = never_stops};
@@ -84,12 +78,11 @@ static size_t count_blocks(const struct dc_block_layout *l, size_t *ret_ordinary
     return n;
 }
 
-static void a_disk_that_outgrows_its_block_size_still_fits_the_index(void **state)
+TEST(a_disk_that_outgrows_its_block_size_still_fits_the_index)
 {
     static const uint64_t disks[] = {128 * DC_GIB + DC_MIB, 4 * TIB, 4 * TIB + DC_MIB,
                                      512 * TIB};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(disks); i++) {
         const struct dc_block_layout l = make_layout(PIECES(disks[i]), 1);
         size_t ordinary;
@@ -99,11 +92,10 @@ static void a_disk_that_outgrows_its_block_size_still_fits_the_index(void **stat
     }
 }
 
-static void a_disk_that_just_fits_the_index_has_equal_blocks(void **state)
+TEST(a_disk_that_just_fits_the_index_has_equal_blocks)
 {
     static const uint64_t sizes[] = {0 /* version 2 */, 32};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         const struct dc_block_layout l = make_layout(PIECES(4 * TIB), sizes[i]);
         size_t ordinary;
@@ -113,11 +105,10 @@ static void a_disk_that_just_fits_the_index_has_equal_blocks(void **state)
     }
 }
 
-static void only_whole_blocks_of_zeros_are_merged(void **state)
+TEST(only_whole_blocks_of_zeros_are_merged)
 {
     const struct dc_block_layout l = make_layout(5001, 4), version_2 = make_layout(5001, 0);
 
-    (void)state;
     assert_int_equal(dc_block_layout_limit_zeros(&l, 8), 2048);
     assert_int_equal(dc_block_layout_limit_zeros(&l, 4096), 5001);
     assert_int_equal(dc_block_layout_limit_zeros(&version_2, 8), 8);
@@ -126,27 +117,13 @@ static void only_whole_blocks_of_zeros_are_merged(void **state)
     assert_int_equal(dc_block_layout_find_end(&l, 2, 4096, 5001), 5001);
 }
 
-static void a_disk_above_512_tib_is_refused(void **state)
+TEST(a_disk_above_512_tib_is_refused)
 {
     struct dc_block_layout l;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(
         dc_block_layout_init(&l, &(struct dc_tree_cuts){0}, PIECES(512 * TIB) + 1, 1, &err),
         -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_block_size_follows_the_amount_of_data),
-        cmocka_unit_test(a_disk_that_outgrows_its_block_size_still_fits_the_index),
-        cmocka_unit_test(a_disk_that_just_fits_the_index_has_equal_blocks),
-        cmocka_unit_test(only_whole_blocks_of_zeros_are_merged),
-        cmocka_unit_test(a_disk_above_512_tib_is_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Chains of backups of a disk that changes at random, with one thread and with many. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <zstd.h>
-#include <cmocka.h>
 
 #include "base/num.h"
+#include "lib/test.h"
 #include "push/changed_blocks.h"
 
 #define PIECE DC_PACKING_PIECE
@@ -177,25 +173,16 @@ static void run_chain(unsigned seed, unsigned threads, const struct dc_age_ident
     free(c);
 }
 
-static void each_backup_restores_the_disk_and_compresses_only_changes(void **state)
+TEST(each_backup_restores_the_disk_and_compresses_only_changes)
 {
     static const struct dc_age_identity id = {.secret = {9}};
     static const unsigned block_pieces[] = {1, 4, 0};
     unsigned seed = 0;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(block_pieces); i++) {
         for (unsigned threads = 1; threads <= 16; threads += 15) {
             run_chain(++seed, threads, NULL, block_pieces[i]);
             run_chain(++seed, threads, &id, block_pieces[i]);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_backup_restores_the_disk_and_compresses_only_changes)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

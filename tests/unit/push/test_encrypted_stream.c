@@ -4,17 +4,12 @@
  * attempt.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "push/encrypted_stream.h"
 
@@ -118,11 +113,10 @@ static unsigned read_again(struct fixture *f)
     return failed;
 }
 
-static void no_other_bytes_leave_under_the_same_nonce(void **state)
+TEST(no_other_bytes_leave_under_the_same_nonce)
 {
     static const size_t sizes[] = {0, 100000, 4 * DC_AGE_ENCRYPTED_CHUNK, 2 * DISK_BYTES};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         struct fixture *f = measure(sizes[i]);
         dc_autoclose int fd = open(f->path, O_WRONLY | O_CLOEXEC);
@@ -132,12 +126,4 @@ static void no_other_bytes_leave_under_the_same_nonce(void **state)
         assert_true(read_again(f) > 0);
         finish(f);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_other_bytes_leave_under_the_same_nonce)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

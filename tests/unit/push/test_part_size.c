@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_part_size.c - uploads stay within each store's limits, or are aborted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/err.h"
 #include "base/num.h"
 #include "lib/memory_store.h"
+#include "lib/test.h"
 #include "push/part_size.h"
 #include "push/resumable_upload.h"
 
@@ -68,7 +63,7 @@ static void open_store(void)
     t.directory = dc_store_get_directory(t.store);
 }
 
-static void parts_are_few_enough_for_the_store(void **state)
+TEST(parts_are_few_enough_for_the_store)
 {
     static const struct {
         const char *name;
@@ -89,7 +84,6 @@ static void parts_are_few_enough_for_the_store(void **state)
         {"an outage says nothing", 8001, 0, DC_STORE_PART, DC_REMOTE, 503, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         uint64_t part = 0;
@@ -129,9 +123,8 @@ static void send_parts(struct dc_resumable_upload *u, size_t part_bytes)
     }
 }
 
-static void an_upload_with_other_parts_is_aborted(void **state)
+TEST(an_upload_with_other_parts_is_aborted)
 {
-    (void)state;
     for (size_t part_bytes = 7; part_bytes <= 9; part_bytes++) {
         struct dc_resumable_upload u;
 
@@ -147,11 +140,10 @@ static void an_upload_with_other_parts_is_aborted(void **state)
     }
 }
 
-static void a_refused_list_of_parts_is_final(void **state)
+TEST(a_refused_list_of_parts_is_final)
 {
     static const int statuses[] = {400, 413, 416, 409};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(statuses); i++) {
         struct dc_resumable_upload u;
 
@@ -170,13 +162,9 @@ static void a_refused_list_of_parts_is_final(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(parts_are_few_enough_for_the_store),
-                                       cmocka_unit_test(an_upload_with_other_parts_is_aborted),
-                                       cmocka_unit_test(a_refused_list_of_parts_is_final)};
-
     if (dc_loop_new(&loop, &(struct dc_err){0}) != 0)
         return 1;
-    const int failed = cmocka_run_group_tests(tests, NULL, close_store);
+    const int failed = t_run_tests(NULL, close_store);
     dc_loop_free(loop);
     return failed;
 }

@@ -2,17 +2,12 @@
 /*
  * test_push_file.c - a verified push to a directory checks a file before it replaces another.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/text/text.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "push/push.h"
 
@@ -66,23 +61,21 @@ static enum dc_err_kind push(const char *command)
     return err.kind;
 }
 
-static void a_damaged_upload_replaces_nothing(void **state)
+TEST(a_damaged_upload_replaces_nothing)
 {
     static const char *const damage[] = {
         "printf x | dd of=$upload conv=notrunc status=none",
         "printf x | dd of=$upload bs=1M seek=8 conv=notrunc status=none",
         "truncate -s 1M $upload", "truncate -s -1 $upload"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(damage); i++) {
         assert_int_equal(push(damage[i]), DC_CHANGED);
         assert_int_equal(run_in_directory("cmp old latest"), 0);
     }
 }
 
-static void an_intact_upload_replaces_the_file(void **state)
+TEST(an_intact_upload_replaces_the_file)
 {
-    (void)state;
     assert_int_equal(push("true"), DC_OK);
     assert_int_equal(run_in_directory("cmp new latest"), 0);
     /* An interrupted push of a larger disk leaves more data, which the completion cuts off. */
@@ -107,8 +100,5 @@ static int remove_disks(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_damaged_upload_replaces_nothing),
-                                       cmocka_unit_test(an_intact_upload_replaces_the_file)};
-
-    return cmocka_run_group_tests(tests, create_disks, remove_disks);
+    return t_run_tests(create_disks, remove_disks);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Verifying a large object can take days, so a push has to report that as progress. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "age/primitives.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "push/push.h"
 
@@ -54,12 +49,11 @@ static struct dc_push_progress back_up(const char *day, const char *base)
     return last;
 }
 
-static void verifying_the_new_object_and_an_unknown_base_is_progress(void **state)
+TEST(verifying_the_new_object_and_an_unknown_base_is_progress)
 {
     static char data[DISK_BYTES];
     struct dc_err err = {0};
 
-    (void)state;
     assert_non_null(mkdtemp(directory));
     dc_autofree char *disk = dc_asprintf("%s/disk", directory);
     dc_autofree char *etags = dc_asprintf("%s/monday/disk.decant-etags", directory);
@@ -72,12 +66,4 @@ static void verifying_the_new_object_and_an_unknown_base_is_progress(void **stat
     assert_int_equal(unlink(etags), 0);
     assert_in_range(back_up("wednesday", "monday").base_checked, DISK_BYTES, DISK_BYTES + 1000);
     assert_int_equal(t_run(cleanup), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(verifying_the_new_object_and_an_unknown_base_is_progress)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,17 +2,12 @@
 /*
  * test_push_read_back.c - reading an object back after storing it, from an unreliable server.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "push/read_back.h"
 
 enum { SIZE = 300000 };
@@ -86,7 +81,7 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
     assert_true(err->kind != DC_OK || seen == SIZE);
 }
 
-static void intact_object_passes_despite_interruptions(void **state)
+TEST(intact_object_passes_despite_interruptions)
 {
     const struct t_reply whole = {.body = body, .len = SIZE},
                          all = {.body = body, .len = SIZE, .ignore_range = true};
@@ -96,7 +91,6 @@ static void intact_object_passes_despite_interruptions(void **state)
     struct dc_err err = {0};
     size_t requests;
 
-    (void)state;
     read_object(&whole, 1, &err, &requests);
     assert_int_equal(err.kind, DC_OK);
     assert_int_equal(requests, 1);
@@ -107,7 +101,7 @@ static void intact_object_passes_despite_interruptions(void **state)
     assert_int_equal(requests, 3);
 }
 
-static void changed_or_missing_object_fails(void **state)
+TEST(changed_or_missing_object_fails)
 {
     static char other[SIZE];
     const struct t_reply changed = {.body = other, .len = SIZE},
@@ -117,7 +111,6 @@ static void changed_or_missing_object_fails(void **state)
     struct dc_err err = {0};
     size_t requests;
 
-    (void)state;
     read_object(&changed, 1, &err, &requests);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "Store it again"));
@@ -135,7 +128,7 @@ static void changed_or_missing_object_fails(void **state)
 /* The SHA-256 of the SHA-256s of ten parts, computed with Python's hashlib. */
 #define COMPOSITE "x-amz-checksum-sha256: KEJSoF+DP7W781T3qJ2Ol5qqkTMcSgbHbJbO/2BKQfA="
 
-static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **state)
+TEST(only_the_expected_checksum_reduces_the_read_back_to_a_sample)
 {
     static const struct {
         const char *name;
@@ -153,7 +146,6 @@ static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **
         {"no read-back is requested", NULL, DC_READ_BACK_NOTHING, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply reply = {.headers = rows[i].headers, .body = body, .len = SIZE};
         struct dc_err err = {0};
@@ -166,14 +158,13 @@ static void only_the_expected_checksum_reduces_the_read_back_to_a_sample(void **
     }
 }
 
-static void damage_is_found_in_a_sample_and_in_each_part(void **state)
+TEST(damage_is_found_in_a_sample_and_in_each_part)
 {
     static char damaged[SIZE];
     const struct t_reply reply = {.headers = COMPOSITE "-10\r\n", .body = damaged, .len = SIZE};
     struct dc_err err = {0};
     size_t requests;
 
-    (void)state;
     (void)read_parts(&reply, 1, 10, DC_READ_BACK_SAMPLE, &err, &requests);
     assert_int_equal(err.kind, DC_CHANGED);
     for (size_t part = 0; part < 10; part++) {
@@ -183,15 +174,4 @@ static void damage_is_found_in_a_sample_and_in_each_part(void **state)
         (void)read_parts(&reply, 1, 10, DC_READ_BACK_ALL, &err, &requests);
         assert_int_equal(err.kind, DC_CHANGED);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(intact_object_passes_despite_interruptions),
-        cmocka_unit_test(changed_or_missing_object_fails),
-        cmocka_unit_test(only_the_expected_checksum_reduces_the_read_back_to_a_sample),
-        cmocka_unit_test(damage_is_found_in_a_sample_and_in_each_part)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The table that a push stores describes the source as its file system shows it. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +9,10 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#include <cmocka.h>
-
 #include "age/age.h"
 #include "chain/table_reader.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "push/push.h"
 #include "push/table_recorder.h"
@@ -177,12 +172,11 @@ static void check_blocks(const struct dc_table_head *head)
     assert_int_equal(total, head->record.size);
 }
 
-static void each_backup_of_a_chain_lists_all_files(void **state)
+TEST(each_backup_of_a_chain_lists_all_files)
 {
     static struct root_entries monday, tuesday;
     const struct dc_backup_record r = push("tree", "monday", NULL, NULL);
 
-    (void)state;
     assert_int_equal(r.kind, DC_BACKUP_FILES);
     assert_int_equal(r.entries, SMALL_FILES + OTHER_ENTRIES);
     assert_int_equal(r.inodes, r.entries - 1);
@@ -202,7 +196,7 @@ static void each_backup_of_a_chain_lists_all_files(void **state)
     check_blocks(&head);
 }
 
-static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
+TEST(an_encrypted_table_is_accepted_only_as_a_table)
 {
     static struct root_entries entries;
     dc_autobuf struct dc_buf plain = {0}, forged = {0};
@@ -210,7 +204,6 @@ static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
     struct dc_err err = {0};
     size_t len;
 
-    (void)state;
     (void)push("tree", "secret", NULL, KEY);
     assert_int_equal(check_table("secret", KEY, &entries).record.entries,
                      SMALL_FILES + OTHER_ENTRIES);
@@ -225,11 +218,10 @@ static void an_encrypted_table_is_accepted_only_as_a_table(void **state)
     assert_int_equal(dc_table_read_head(KEY, plain.data, plain.len, &head, &err), -1);
 }
 
-static void a_disk_in_a_directory_keeps_its_metadata(void **state)
+TEST(a_disk_in_a_directory_keeps_its_metadata)
 {
     static struct root_entries entries;
 
-    (void)state;
     assert_int_equal(mkdir("vm", 0700), 0);
     t_write_file("vm/disk.img", data, DATA);
     assert_int_equal(chmod("vm/disk.img", 0604), 0);
@@ -240,7 +232,7 @@ static void a_disk_in_a_directory_keeps_its_metadata(void **state)
 }
 
 /* Otherwise the table could describe another state than the archive. */
-static void a_file_that_changes_before_it_is_recorded_fails_the_push(void **state)
+TEST(a_file_that_changes_before_it_is_recorded_fails_the_push)
 {
     const struct dc_export_cancel_hook watch = {.stopped = never_cancels};
     DC_AUTO(dc_table_recorder_done) struct dc_table_recorder r = {0};
@@ -248,7 +240,6 @@ static void a_file_that_changes_before_it_is_recorded_fails_the_push(void **stat
     struct dc_err err = {0};
     struct stat listed, now;
 
-    (void)state;
     assert_int_equal(stat("tree/shifted", &listed), 0);
     assert_int_equal(dc_export_disk_open("tree", NULL, &watch, &disk, &err), 0);
     assert_int_equal(dc_table_recorder_init(&r, &disk, DC_BACKUP_FILES, false, NULL, &err), 0);
@@ -264,11 +255,5 @@ static void a_file_that_changes_before_it_is_recorded_fails_the_push(void **stat
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_backup_of_a_chain_lists_all_files),
-        cmocka_unit_test(an_encrypted_table_is_accepted_only_as_a_table),
-        cmocka_unit_test(a_disk_in_a_directory_keeps_its_metadata),
-        cmocka_unit_test(a_file_that_changes_before_it_is_recorded_fails_the_push)};
-
-    return cmocka_run_group_tests(tests, make_tree, remove_tree);
+    return t_run_tests(make_tree, remove_tree);
 }

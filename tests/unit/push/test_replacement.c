@@ -6,16 +6,10 @@
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
@@ -26,6 +20,7 @@
 #include "decant/cleanup.h"
 #include "decant/logging.h"
 #include "lib/memory_store.h"
+#include "lib/test.h"
 #include "lib/tool.h"
 #include "push/base_backup.h"
 #include "push/push.h"
@@ -358,9 +353,8 @@ static void push_competitor(void)
     push("day", &(struct backup){.name = "base"});
 }
 
-static void a_push_that_was_overtaken_leaves_the_winner_intact(void **state)
+TEST(a_push_that_was_overtaken_leaves_the_winner_intact)
 {
-    (void)state;
     reset_bucket(false, false);
     push("day", &old);
     t.before_completion = push_competitor;
@@ -406,9 +400,8 @@ static bool run_race(struct racer *first, struct racer *second, unsigned head_st
     return has_overlapped;
 }
 
-static void one_of_two_overlapping_pushes_stores_its_backup(void **state)
+TEST(one_of_two_overlapping_pushes_stores_its_backup)
 {
-    (void)state;
     for (unsigned replaces = 0; replaces < 2; replaces++) {
         unsigned head_start = 0;
 
@@ -428,9 +421,8 @@ static void one_of_two_overlapping_pushes_stores_its_backup(void **state)
     }
 }
 
-static void a_backup_survives_the_overlapping_replacement_of_its_base(void **state)
+TEST(a_backup_survives_the_overlapping_replacement_of_its_base)
 {
-    (void)state;
     for (unsigned first = 0; first < 2; first++) {
         unsigned head_start = 0;
 
@@ -452,9 +444,8 @@ static void overwrite_new_data(void)
     (void)memory_bucket_put(&t.bucket, "/day/disk" DC_CHAIN_SECOND ".zst", "other", 5);
 }
 
-static void data_that_another_push_overwrote_replaces_nothing(void **state)
+TEST(data_that_another_push_overwrote_replaces_nothing)
 {
-    (void)state;
     reset_bucket(false, false);
     push("day", &old);
     t.before_table = overwrite_new_data;
@@ -467,9 +458,8 @@ static void push_dependant(void)
     push("later", &(struct backup){.name = "new", .base = "day"});
 }
 
-static void a_backup_that_becomes_a_base_meanwhile_is_kept(void **state)
+TEST(a_backup_that_becomes_a_base_meanwhile_is_kept)
 {
-    (void)state;
     reset_bucket(false, false);
     push("day", &old);
     t.before_completion = push_dependant;
@@ -477,9 +467,8 @@ static void a_backup_that_becomes_a_base_meanwhile_is_kept(void **state)
     (void)check_backup(&old, false);
 }
 
-static void credentials_that_may_not_delete_can_replace(void **state)
+TEST(credentials_that_may_not_delete_can_replace)
 {
-    (void)state;
     reset_bucket(false, false);
     t.denies_deletes = true;
     for (unsigned i = 0; i < 3; i++) {
@@ -488,11 +477,10 @@ static void credentials_that_may_not_delete_can_replace(void **state)
     }
 }
 
-static void an_unreadable_index_keeps_its_data(void **state)
+TEST(an_unreadable_index_keeps_its_data)
 {
     const struct backup sealed = {.name = "old", .key = KEY};
 
-    (void)state;
     reset_bucket(false, false);
     push("day", &sealed);
     push("day", &sealed);
@@ -521,11 +509,10 @@ static void record_damage_a_second_later(void)
     assert_string_equal(r.catalogue.backups[0].verdict.damage, "rotten");
 }
 
-static void a_test_during_the_upload_describes_only_the_old_backup(void **state)
+TEST(a_test_during_the_upload_describes_only_the_old_backup)
 {
     DC_AUTO(close_reader) struct reader r = {0};
 
-    (void)state;
     reset_bucket(false, false);
     push("day", &old);
     t.before_completion = record_damage_a_second_later;
@@ -551,9 +538,8 @@ static bool interrupt_prune(bool has_versions, unsigned nth)
     return has_failed;
 }
 
-static void the_next_prune_finishes_a_killed_one(void **state)
+TEST(the_next_prune_finishes_a_killed_one)
 {
-    (void)state;
     for (unsigned has_versions = 0; has_versions < 2; has_versions++) {
         unsigned nth = 1;
 
@@ -608,23 +594,11 @@ int main(void)
         {"locks", .old = {.name = "old"}, .new = {"new", .base = "b"}, .has_versions = true,
          .has_locks = true},
     };
-    enum { OTHERS = 9 };
-    struct CMUnitTest tests[OTHERS + DC_LEN(scenarios)] = {
-        cmocka_unit_test(a_push_that_was_overtaken_leaves_the_winner_intact),
-        cmocka_unit_test(one_of_two_overlapping_pushes_stores_its_backup),
-        cmocka_unit_test(a_backup_survives_the_overlapping_replacement_of_its_base),
-        cmocka_unit_test(data_that_another_push_overwrote_replaces_nothing),
-        cmocka_unit_test(a_backup_that_becomes_a_base_meanwhile_is_kept),
-        cmocka_unit_test(credentials_that_may_not_delete_can_replace),
-        cmocka_unit_test(an_unreadable_index_keeps_its_data),
-        cmocka_unit_test(a_test_during_the_upload_describes_only_the_old_backup),
-        cmocka_unit_test(the_next_prune_finishes_a_killed_one)};
 
     for (size_t i = 0; i < DC_LEN(scenarios); i++)
-        tests[OTHERS + i] =
-            (struct CMUnitTest){.name = scenarios[i].name,
-                                .test_func = one_backup_survives_each_failed_request,
-                                .initial_state = &scenarios[i]};
+        t_add_test((struct CMUnitTest){.name = scenarios[i].name,
+                                       .test_func = one_backup_survives_each_failed_request,
+                                       .initial_state = &scenarios[i]});
     dc_log_set_threshold(DC_LOG_ERROR);
-    return cmocka_run_group_tests(tests, create_disks, remove_disks);
+    return t_run_tests(create_disks, remove_disks);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/registry/test_registry_auth_challenge.c - challenges of registries, and tokens. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "registry/auth_challenge.h"
 
-static void challenge_gives_the_token_url(void **state)
+TEST(challenge_gives_the_token_url)
 {
     static const struct {
         const char *value, *want; /* url of the token; NULL: basic */
@@ -27,7 +22,6 @@ static void challenge_gives_the_token_url(void **state)
          "https://a.example/t?scope=repository:a/b:pull"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_challenge c;
         struct dc_err err = {0};
@@ -43,7 +37,7 @@ static void challenge_gives_the_token_url(void **state)
     }
 }
 
-static void unsupported_or_insecure_challenges_are_refused(void **state)
+TEST(unsupported_or_insecure_challenges_are_refused)
 {
     static const char *const unknown[] = {"Negotiate", "Bearer service=\"x\"", "Digest a=b",
                                           ""};
@@ -51,7 +45,6 @@ static void unsupported_or_insecure_challenges_are_refused(void **state)
     struct dc_err err = {0};
     char *url = NULL;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(unknown); i++) {
         dc_err_clear(&err);
         assert_int_equal(dc_challenge_parse(unknown[i], &c, &err), -1);
@@ -67,7 +60,7 @@ static void unsupported_or_insecure_challenges_are_refused(void **state)
     free(url);
 }
 
-static void token_responses_are_parsed_or_refused(void **state)
+TEST(token_responses_are_parsed_or_refused)
 {
     static const struct {
         const char *answer, *want; /* NULL: refused */
@@ -79,7 +72,6 @@ static void token_responses_are_parsed_or_refused(void **state)
         {"{\"errors\":[]}", NULL, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         json_t *answer = NULL;
@@ -96,14 +88,4 @@ static void token_responses_are_parsed_or_refused(void **state)
         free(header);
         json_decref(answer);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(challenge_gives_the_token_url),
-        cmocka_unit_test(unsupported_or_insecure_challenges_are_refused),
-        cmocka_unit_test(token_responses_are_parsed_or_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

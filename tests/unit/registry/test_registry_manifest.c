@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/registry/test_registry_manifest.c - which manifest of an index, and what is refused by name. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "registry/manifest.h"
 
 #define HEX              "123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -36,7 +31,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void index_entry_is_chosen_by_platform(void **state)
+TEST(index_entry_is_chosen_by_platform)
 {
     static const struct {
         const char *name;
@@ -70,7 +65,6 @@ static void index_entry_is_chosen_by_platform(void **state)
          "md5:1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[2048];
         struct dc_oci_choices got = {0};
@@ -91,7 +85,7 @@ static void index_entry_is_chosen_by_platform(void **state)
     }
 }
 
-static void image_is_chosen_by_its_disk_name(void **state)
+TEST(image_is_chosen_by_its_disk_name)
 {
     const struct dc_oci_choices choices = {.item = {{"sha256:1", "a.raw"},
                                                     {"sha256:2", "b.raw"},
@@ -102,7 +96,6 @@ static void image_is_chosen_by_its_disk_name(void **state)
     struct dc_err err = {0};
     size_t at = 9;
 
-    (void)state;
     assert_int_equal(dc_oci_choose_by_disk_name(&choices, "b.raw", &at, &err), 0);
     assert_int_equal(at, 1);
     for (size_t i = 0; i < DC_LEN(refused); i++) {
@@ -112,7 +105,7 @@ static void image_is_chosen_by_its_disk_name(void **state)
     }
 }
 
-static void disk_is_chosen_among_an_artifacts_layers(void **state)
+TEST(disk_is_chosen_among_an_artifacts_layers)
 {
     static const struct {
         const char *first, *second, *wanted, *refused; /* NULL: the second is chosen */
@@ -126,7 +119,6 @@ static void disk_is_chosen_among_an_artifacts_layers(void **state)
         {"d-f001.vmdk", "d-f002.vmdk", "d-f001.vmdk", "split into pieces"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_oci_blob layers[2] = {0};
         const struct dc_oci_manifest m = {.layers = layers, .n = 2};
@@ -141,7 +133,7 @@ static void disk_is_chosen_among_an_artifacts_layers(void **state)
     }
 }
 
-static void document_kind_is_recognised(void **state)
+TEST(document_kind_is_recognised)
 {
     static const struct {
         const char *text, *refused;
@@ -154,7 +146,6 @@ static void document_kind_is_recognised(void **state)
         {"[1]", "not an image", 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         enum dc_oci_kind kind = DC_OCI_INDEX;
         struct dc_err err = {0};
@@ -170,7 +161,7 @@ static void document_kind_is_recognised(void **state)
     }
 }
 
-static void manifests_are_parsed_or_refused(void **state)
+TEST(manifests_are_parsed_or_refused)
 {
     struct dc_oci_manifest m = {0};
     struct dc_err err = {0};
@@ -180,7 +171,6 @@ static void manifests_are_parsed_or_refused(void **state)
               "\",\"size\":7}," UNNAMED "]}");
     json_t *bad[] = {parse("{\"layers\":[]}"), parse("{\"layers\":[{\"digest\":\"x\"}]}")};
 
-    (void)state;
     assert_int_equal(dc_oci_manifest_parse(good, &m, &err), 0);
     assert_int_equal(m.n, 2);
     assert_int_equal(m.layers[0].bytes, 7);
@@ -195,7 +185,7 @@ static void manifests_are_parsed_or_refused(void **state)
     }
 }
 
-static void config_must_match_the_platform(void **state)
+TEST(config_must_match_the_platform)
 {
     static const struct {
         const char *text, *platform, *refused;
@@ -209,7 +199,6 @@ static void config_must_match_the_platform(void **state)
         {"{\"config\":{\"Labels\":{\"containers.bootc\":\"0\"}}}", "", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         json_t *config = parse(rows[i].text);
@@ -222,7 +211,7 @@ static void config_must_match_the_platform(void **state)
     }
 }
 
-static void pvc_labels_come_from_the_image_environment(void **state)
+TEST(pvc_labels_come_from_the_image_environment)
 {
     static const char text[] =
         "{\"config\":{\"Env\":[\"PATH=/usr/bin\","
@@ -240,24 +229,9 @@ static void pvc_labels_come_from_the_image_environment(void **state)
     json_t *config = parse(text);
     char got[1024];
 
-    (void)state;
     dc_oci_claim_labels(config, got, sizeof got);
     assert_string_equal(got, want);
     dc_oci_claim_labels(config, got, 60); /* for the first alone */
     assert_int_equal(strlen(got), strcspn(want, "\n") + 1);
     json_decref(config);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(index_entry_is_chosen_by_platform),
-        cmocka_unit_test(document_kind_is_recognised),
-        cmocka_unit_test(manifests_are_parsed_or_refused),
-        cmocka_unit_test(config_must_match_the_platform),
-        cmocka_unit_test(pvc_labels_come_from_the_image_environment),
-        cmocka_unit_test(image_is_chosen_by_its_disk_name),
-        cmocka_unit_test(disk_is_chosen_among_an_artifacts_layers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/registry/test_registry_reference.c - names of images, as people write them and as sources carry them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "registry/reference.h"
 
 #define SHA "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static void references_are_normalised(void **state)
+TEST(references_are_normalised)
 {
     static const char *const rows[][2] = {
         {"docker://r.example/a/b:1", "r.example/a/b:1"},
@@ -29,7 +24,6 @@ static void references_are_normalised(void **state)
         {"docker://r.example/a:1 \r\n", "r.example/a:1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_reference r;
         struct dc_err err = {0};
@@ -41,7 +35,7 @@ static void references_are_normalised(void **state)
     }
 }
 
-static void runtime_name_replaces_the_tag_with_the_digest(void **state)
+TEST(runtime_name_replaces_the_tag_with_the_digest)
 {
     static const char *const rows[][3] = {
         {"docker://debian", "", "debian"},
@@ -52,7 +46,6 @@ static void runtime_name_replaces_the_tag_with_the_digest(void **state)
         {"docker://r.example/a:1@" SHA, SHA, "r.example/a@" SHA},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[DC_REFERENCE_TEXT];
 
@@ -62,7 +55,7 @@ static void runtime_name_replaces_the_tag_with_the_digest(void **state)
 }
 
 /* In particular, a reference must not be able to turn TLS off. */
-static void invalid_references_are_refused(void **state)
+TEST(invalid_references_are_refused)
 {
     const struct dc_image_choice none = {0};
     static const char *const rows[][2] = {
@@ -82,7 +75,6 @@ static void invalid_references_are_refused(void **state)
         {"docker://r.exa?mple/a", "host"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_reference r;
         struct dc_err err = {0};
@@ -97,7 +89,7 @@ static void invalid_references_are_refused(void **state)
     }
 }
 
-static void source_url_carries_platform_disk_and_tls(void **state)
+TEST(source_url_carries_platform_disk_and_tls)
 {
     static const struct {
         struct dc_image_choice choice;
@@ -109,7 +101,6 @@ static void source_url_carries_platform_disk_and_tls(void **state)
     static const struct dc_image_choice bad[] = {
         {"arm64&tls=off", NULL}, {NULL, "a&tls=off"}, {"a?b", NULL}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_reference r;
         struct dc_err err = {0};
@@ -132,15 +123,4 @@ static void source_url_carries_platform_disk_and_tls(void **state)
             dc_reference_source_url("docker://r.example/a", &bad[i], false, url, &err), -1);
         assert_int_equal(err.kind, DC_BAD_INPUT);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(references_are_normalised),
-        cmocka_unit_test(runtime_name_replaces_the_tag_with_the_digest),
-        cmocka_unit_test(invalid_references_are_refused),
-        cmocka_unit_test(source_url_carries_platform_disk_and_tls),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

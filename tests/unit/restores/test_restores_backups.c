@@ -5,6 +5,7 @@
 #include "restore_scene.h"
 
 #include "lib/scene_server.h"
+#include "lib/test.h"
 #include "restores/backup.h"
 
 #define NAME "db-20270102-030405"
@@ -100,6 +101,10 @@ static const struct scene_case every_option_works_with_a_snapshot[] = {
     {"the workload runs", "db.spec.replicas=1 r.spec.targetReadinessPolicy=null", "TargetRuns"},
 };
 
+SCENE_TEST(every_option_works_with_a_snapshot, FROM_SNAPSHOT, describe_volumes);
+SCENE_TEST_AS(every_option_works_with_a_backup, every_option_works_with_a_snapshot, FROM_BACKUP,
+              describe_volumes);
+
 #define ONLY_DATA "snapshot.status.volumes=[" CLAIM("data") "] "
 
 static const struct scene_case the_only_volume_needs_no_selection[] = {
@@ -108,6 +113,8 @@ static const struct scene_case the_only_volume_needs_no_selection[] = {
      ONLY_DATA PVCS TO("old") "snapshot.status.excludedVolumes=[{'name':'old'}]",
      "ClaimNotInSnapshot"},
 };
+
+SCENE_TEST(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes);
 
 #define PARTIAL      LISTED "missingVolumes=cache "
 #define TEN(text)    text text text text text text text text text text
@@ -147,6 +154,8 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
     {"PVCs need no workload", OF_NAMESPACE PVCS, "replace=data create=logs"},
 };
 
+SCENE_TEST(the_backup_decides_which_volumes_there_are, FROM_BACKUP, describe_volumes);
+
 // clang-format off
 #define ROLE(name, claim) "{'name':'" name "','persistentVolumeClaim':{'claimName':'" claim "'}}"
 #define NOW(a, b) "db.spec.template.spec.volumes=[" a "," b "] "
@@ -184,6 +193,9 @@ static const struct scene_case a_volume_goes_to_the_pvc_that_has_its_role[] = {
     {"the backup is of another workload", RENAMED LISTED "workload.metadata.name=web", "create=logs"},
 };
 // clang-format on
+
+SCENE_TEST(a_volume_goes_to_the_pvc_that_has_its_role, FROM_BACKUP WITH_ROLES,
+           describe_volumes);
 
 static void describe_details(struct scene *s)
 {
@@ -233,6 +245,8 @@ static const struct scene_case a_backup_is_pinned_and_never_empty[] = {
     {"the Import is gone", BY_IMPORT "i=null says='Import i'", "BackupNotFound"},
 };
 
+SCENE_TEST(a_backup_is_pinned_and_never_empty, FROM_BACKUP, describe_details);
+
 /* --- Without memory --- */
 
 static void describe_backup(struct scene *s)
@@ -274,6 +288,8 @@ static const struct scene_case no_part_of_a_backup_is_dropped_without_memory[] =
      LOW_MEMORY OF_NAMESPACE TEMPLATES LISTED "volumes.1.claimName=d-db-3",
      "volumes=1 workload time"},
 };
+
+SCENE_TEST(no_part_of_a_backup_is_dropped_without_memory, FROM_BACKUP, describe_backup);
 
 /* --- The listing --- */
 
@@ -318,6 +334,8 @@ static const struct scene_case a_restore_begins_with_the_listing_of_its_own_back
      "phase=Failed Refused"},
 };
 
+SCENE_TEST(a_restore_begins_with_the_listing_of_its_own_backup, FROM_BACKUP, reconcile_restore);
+
 static void check_overdue_listing(struct scene *s)
 {
     const struct dc_wr_findings f = {
@@ -335,6 +353,8 @@ static const struct scene_case a_restore_does_not_wait_for_its_bucket_forever[] 
     {"it has just answered", "", "ready"},
 };
 
+SCENE_TEST(a_restore_does_not_wait_for_its_bucket_forever, FROM_BACKUP, check_overdue_listing);
+
 static void clean_up_listing(struct scene *s)
 {
     if (dc_wr_listing_reconciler.selects(NULL, scene_get(s, "listing")))
@@ -350,26 +370,5 @@ static const struct scene_case the_listing_is_deleted_after_use[] = {
     {"a user has created the Import", "listing.metadata.labels=null", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(every_option_works_with_a_snapshot, FROM_SNAPSHOT, describe_volumes),
-        {"every_option_works_with_a_backup", every_option_works_with_a_snapshot,
-         DC_LEN(every_option_works_with_a_snapshot), FROM_BACKUP, describe_volumes},
-        SCENE_TABLE(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes),
-        SCENE_TABLE(the_backup_decides_which_volumes_there_are, FROM_BACKUP, describe_volumes),
-        SCENE_TABLE(a_volume_goes_to_the_pvc_that_has_its_role, FROM_BACKUP WITH_ROLES,
-                    describe_volumes),
-        SCENE_TABLE(a_backup_is_pinned_and_never_empty, FROM_BACKUP, describe_details),
-        SCENE_TABLE(no_part_of_a_backup_is_dropped_without_memory, FROM_BACKUP,
-                    describe_backup),
-        SCENE_TABLE(a_restore_begins_with_the_listing_of_its_own_backup, FROM_BACKUP,
-                    reconcile_restore),
-        SCENE_TABLE(a_restore_does_not_wait_for_its_bucket_forever, FROM_BACKUP,
-                    check_overdue_listing),
-        SCENE_TABLE(the_listing_is_deleted_after_use, FROM_BACKUP "r.status.phase=Failed ",
-                    clean_up_listing),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_listing_is_deleted_after_use, FROM_BACKUP "r.status.phase=Failed ",
+           clean_up_listing);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_conflicts.c - the pods and other restores that hold up a restore. */
+#include "lib/test.h"
 #include "restore_scene.h"
 
 #define RIVAL                                                                  \
@@ -20,7 +21,7 @@ static void describe_rival(struct scene *s)
     assert_false(dc_lock_has_precedence(seen.restore, seen.restore));
 }
 
-static void the_restore_that_is_furthest_along_has_precedence(void **state)
+TEST(the_restore_that_is_furthest_along_has_precedence)
 {
     static const struct scene_case rows[] = {
         {"the same target", "", "s"},
@@ -54,7 +55,6 @@ static void the_restore_that_is_furthest_along_has_precedence(void **state)
         {"the third is replacing", THIRD "t.status.replacing=true", "t is_first"},
     };
 
-    (void)state;
     scene_check(RESTORE RIVAL, rows, DC_LEN(rows), describe_rival);
 }
 
@@ -72,7 +72,7 @@ static void describe_pod(struct scene *s)
     "db.kind=Deployment pod#pod-template-hash=h " \
     "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}] "
 
-static void any_pod_that_holds_an_old_pvc_blocks_the_restore(void **state)
+TEST(any_pod_that_holds_an_old_pvc_blocks_the_restore)
 {
     static const struct scene_case rows[] = {
         {"an unrelated pod", "", "blocks stays"},
@@ -95,7 +95,6 @@ static void any_pod_that_holds_an_old_pvc_blocks_the_restore(void **state)
         {"the VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=db", "blocks"},
     };
 
-    (void)state;
     scene_check(RESTORE POD, rows, DC_LEN(rows), describe_pod);
 }
 
@@ -120,7 +119,7 @@ static void store_response(struct scene *s)
 
 #define NO_ITEMS "items=[] "
 
-static void an_incomplete_read_does_not_mean_that_objects_are_absent(void **state)
+TEST(an_incomplete_read_does_not_mean_that_objects_are_absent)
 {
     static const struct scene_case rows[] = {
         {"a complete response", "", "list get"},
@@ -130,11 +129,10 @@ static void an_incomplete_read_does_not_mean_that_objects_are_absent(void **stat
         {"a server error", "code=500", ""},
     };
 
-    (void)state;
     scene_check(NO_ITEMS, rows, DC_LEN(rows), store_response);
 }
 
-static void related_objects_are_all_released(void **state)
+TEST(related_objects_are_all_released)
 {
     dc_autojson json_t *object = json_object();
     struct dc_wr_related related = {.restores = json_incref(object),
@@ -147,21 +145,8 @@ static void related_objects_are_all_released(void **state)
                                     .missing_references = json_incref(object),
                                     .pending_volumes = json_incref(object)};
 
-    (void)state;
     dc_wr_related_done(&related);
     assert_int_equal(object->refcount, 1);
     assert_null(related.restores);
     assert_null(related.pending_volumes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_restore_that_is_furthest_along_has_precedence),
-        cmocka_unit_test(any_pod_that_holds_an_old_pvc_blocks_the_restore),
-        cmocka_unit_test(an_incomplete_read_does_not_mean_that_objects_are_absent),
-        cmocka_unit_test(related_objects_are_all_released),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

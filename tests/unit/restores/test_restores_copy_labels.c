@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_copy_labels.c - a copy gets none of the original's traffic, and stays isolated. */
+#include "lib/test.h"
 #include "restore_scene.h"
 
 #include <string.h>
@@ -99,6 +100,8 @@ static const struct scene_case a_copy_gets_its_own_labels[] = {
      "db-audit db proxy"},
 };
 
+SCENE_TEST(a_copy_gets_its_own_labels, COPY, describe_copy);
+
 #define ISOLATED POLICY_FOR("a", "{'app':'db'}", "'Ingress','Egress'")
 
 static const struct scene_case a_copy_is_isolated_like_the_original[] = {
@@ -120,6 +123,8 @@ static const struct scene_case a_copy_is_isolated_like_the_original[] = {
     {"a policy for other pods", POLICY_FOR("a", "{'app':'web'}", "'Ingress'"), RELABELLED},
 };
 
+SCENE_TEST(a_copy_is_isolated_like_the_original, COPY, describe_copy);
+
 static void measure_label(struct scene *s)
 {
     describe_copy(s);
@@ -135,13 +140,4 @@ static const struct scene_case a_label_stays_valid[] = {
     {"a longer one", "r.spec.target.name=" TEN("abcdefg"), "63"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_copy_gets_its_own_labels, COPY, describe_copy),
-        SCENE_TABLE(a_copy_is_isolated_like_the_original, COPY, describe_copy),
-        SCENE_TABLE(a_label_stays_valid, COPY "show=workload.spec.selector ", measure_label),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_label_stays_valid, COPY "show=workload.spec.selector ", measure_label);

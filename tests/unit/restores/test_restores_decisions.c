@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_decisions.c - when a restore replaces data, succeeds, fails and rolls back. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "restores/restores.h"
 
 /* `facts` is a list of words, and `ending` is the end of the condition's message. */
@@ -250,7 +247,7 @@ static void check_rows(const struct row *rows, size_t n)
     "command, or delete this WorkloadRestore and create it again"
 #define CANCEL "; to cancel, delete this restore"
 
-static void copying_begins_after_a_dry_run(void **state)
+TEST(copying_begins_after_a_dry_run)
 {
     static const struct row rows[] = {
         {"n", "new", "Same begin", "^same"},
@@ -271,11 +268,10 @@ static void copying_begins_after_a_dry_run(void **state)
          "delete this restore and move the workload to another node first"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
+TEST(a_permanent_problem_fails_before_anything_is_replaced)
 {
     static const struct row rows[] = {
         {"ce", "passed", "CopyFailed FAILS", "B cannot be restored: broken" UNCHANGED},
@@ -301,11 +297,10 @@ static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
         {"c", "passed rival", "Copying polls", "status"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
+TEST(replacing_needs_a_dry_run_and_unused_pvcs)
 {
     static const struct row rows[] = {
         {"c", "", "Copying try", "allowed"},
@@ -331,11 +326,10 @@ static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
         {"c", "passed scale-deletes-again", "Replacing REPLACES", "bound to the PVCs"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void replacing_needs_the_undo_snapshot(void **state)
+TEST(replacing_needs_the_undo_snapshot)
 {
     static const struct row rows[] = {
         {"c", "passed undo required", "Snapshotting take taking", "undone"},
@@ -358,11 +352,10 @@ static void replacing_needs_the_undo_snapshot(void **state)
          "stopped"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void an_old_pvc_is_not_deleted_while_it_is_used(void **state)
+TEST(an_old_pvc_is_not_deleted_while_it_is_used)
 {
     static const struct row rows[] = {
         {"c", "replacing pod", "Replacing step polls", "bound to the PVCs"},
@@ -384,11 +377,10 @@ static void an_old_pvc_is_not_deleted_while_it_is_used(void **state)
         {"f", "replacing runs fenced", "Stopping stop stopped fenced", "stopped"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void success_needs_every_volume_and_the_workload(void **state)
+TEST(success_needs_every_volume_and_the_workload)
 {
     static const struct row rows[] = {
         {"dd", "replacing stopped", "Complete SUCCEEDS", "^the workload is restored"},
@@ -417,11 +409,10 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"d", "succeeded no-finalizer", "Same", "same"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
+TEST(a_move_is_fenced_from_its_stop_until_the_swap_ends)
 {
     static const struct row rows[] = {
         {"n", "move runs", "Copying try polls", "copied"},
@@ -447,11 +438,10 @@ static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
         {"p", "move fenced failed", "Same discard", "same"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
+TEST(nothing_stops_or_is_replaced_until_the_checks_pass)
 {
     static const struct row rows[] = {
         {"c", "passed runs refused", "Checked FAILS", "^cause" UNCHANGED},
@@ -476,11 +466,10 @@ static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
         {"c", "move fenced waits", "InUse polls fenced", "^cause"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_move_takes_one_group_at_a_time(void **state)
+TEST(a_move_takes_one_group_at_a_time)
 {
     static const struct row rows[] = {
         {"n>n", "move 1/2 passed", "Copying step polls",
@@ -520,11 +509,10 @@ static void a_move_takes_one_group_at_a_time(void **state)
         {"W>e", "move 1/2 runs", "CopyFailed FAILS", NOT_MOVED},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_refused_eviction_ends_the_stop_or_the_move(void **state)
+TEST(a_refused_eviction_ends_the_stop_or_the_move)
 {
     static const struct row rows[] = {
         {"W", "move runs stopped fenced waits", "InUse stopped polls", "^cause"},
@@ -537,11 +525,10 @@ static void a_refused_eviction_ends_the_stop_or_the_move(void **state)
         {"c", "runs stopped fenced refused", "Checked FAILS stopped fenced", UNCHANGED},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained(void **state)
+TEST(a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained)
 {
     static const struct row rows[] = {
         {"cT", "runs pod undo", "Snapshotting take taking", "undone"},
@@ -564,11 +551,10 @@ static void a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained(void **sta
         {"o", "replacing pod waits", "InUse polls", "delete it"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void no_pod_starts_on_a_partial_result(void **state)
+TEST(no_pod_starts_on_a_partial_result)
 {
     static const struct row rows[] = {
         {"d", "replacing stopped fenced different", "Definition update stopped fenced",
@@ -590,24 +576,22 @@ static void no_pod_starts_on_a_partial_result(void **state)
         {"d", "replacing fenced runs failed", "Same release", "same"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_long_message_is_truncated(void **state)
+TEST(a_long_message_is_truncated)
 {
     struct dc_wr_plan plans[2]; /* An overflow lands in the second. */
     dc_autofree char *names = dc_asprintf("%*s", (int)sizeof plans->message, "a");
     struct dc_wr_observed o = make_facts("replacing");
 
-    (void)state;
     o.memory = &(struct dc_wr_memory){0};
     o.not_restored = names;
     dc_wr_plan_next(&o, plans);
     assert_int_equal(strlen(plans->message), sizeof plans->message - 1);
 }
 
-static void a_rollback_keeps_the_undo_snapshot_once_data_was_replaced(void **state)
+TEST(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced)
 {
     static const struct row rows[] = {
         {"c", "failed taking exists", "Same drop", "same"},
@@ -626,28 +610,5 @@ static void a_rollback_keeps_the_undo_snapshot_once_data_was_replaced(void **sta
         {"<dc", "2/2 failed taken exists lists-unmoved terminating", "Same step", "same"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copying_begins_after_a_dry_run),
-        cmocka_unit_test(a_permanent_problem_fails_before_anything_is_replaced),
-        cmocka_unit_test(replacing_needs_a_dry_run_and_unused_pvcs),
-        cmocka_unit_test(replacing_needs_the_undo_snapshot),
-        cmocka_unit_test(an_old_pvc_is_not_deleted_while_it_is_used),
-        cmocka_unit_test(success_needs_every_volume_and_the_workload),
-        cmocka_unit_test(a_move_is_fenced_from_its_stop_until_the_swap_ends),
-        cmocka_unit_test(nothing_stops_or_is_replaced_until_the_checks_pass),
-        cmocka_unit_test(a_move_takes_one_group_at_a_time),
-        cmocka_unit_test(a_refused_eviction_ends_the_stop_or_the_move),
-        cmocka_unit_test(a_terminating_pvc_keeps_its_pods_until_its_pv_is_retained),
-        cmocka_unit_test(no_pod_starts_on_a_partial_result),
-        cmocka_unit_test(a_long_message_is_truncated),
-        cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "restore_scene.h"
 
 #include "lib/scene_server.h"
+#include "lib/test.h"
 #include "restores/definition.h"
 
 #define SPEC          "spec.template.spec."
@@ -108,6 +109,9 @@ static const struct scene_case a_backup_brings_the_uuid_of_its_tpm_state[] = {
     {"its migration was interrupted", INTERRUPTED PICK("root"), "uuid=new src"},
 };
 
+SCENE_TEST(a_backup_brings_the_uuid_of_its_tpm_state,
+           BACKUP("VirtualMachine") UUIDS(IN_BACKUP), choose_definition);
+
 static const struct scene_case a_snapshot_leaves_what_belongs_to_other_pvcs[] = {
     {"all PVCs are restored", HAS_STATE MIGRATED, "uuid=old root"},
     {"the VM is created without a UUID", "db=null " IN_SNAPSHOT "workload." UUID "=null",
@@ -130,6 +134,9 @@ static const struct scene_case a_snapshot_leaves_what_belongs_to_other_pvcs[] = 
     {"that of a move does not", IS_UNDO "snapshot.spec.undo.operation=Move", "kept uuid=new root"},
 };
 
+SCENE_TEST(a_snapshot_leaves_what_belongs_to_other_pvcs,
+           SNAPSHOT("VirtualMachine") UUIDS(IN_SNAPSHOT), choose_definition);
+
 #define IMAGES(at, tag) \
     at SPEC "containers=[{'name':'db','image':'a/db:" tag "'}] " \
     at SPEC "initContainers=[{'name':'db','image':'init:" tag "'}] " at SPEC "nodeName=node" tag " "
@@ -145,6 +152,10 @@ static const struct scene_case a_backup_brings_the_images_of_its_data[] = {
      "kept root init=init:2 a/db:2 node2"},
 };
 // clang-format on
+
+SCENE_TEST(a_backup_brings_the_images_of_its_data,
+           BACKUP("Deployment") IMAGES("db.", "2") IMAGES(IN_BACKUP "workload.", "1"),
+           choose_definition);
 
 /* --- Writing it --- */
 
@@ -207,6 +218,8 @@ static const struct scene_case pods_start_only_from_the_restored_template[] = {
     {"Kubernetes has seen the template", PARTITIONED OBSERVED, "start"},
 };
 
+SCENE_TEST(pods_start_only_from_the_restored_template, RESTORE REPLACED, write_definition);
+
 /* --- The undo snapshot --- */
 
 static void record_for_undo(struct scene *s)
@@ -240,6 +253,8 @@ static const struct scene_case an_undo_records_what_ran[] = {
     {"a migration was interrupted", "pod=null db.kind=VirtualMachine " INTERRUPTED, "src v2"},
 };
 
+SCENE_TEST(an_undo_records_what_ran, RESTORE "db.apiVersion=v1 " RUNS_V1, record_for_undo);
+
 /* --- The VM's instance type --- */
 
 static void unpin_revisions(struct scene *s)
@@ -272,22 +287,4 @@ static const struct scene_case a_restored_vm_accepts_another_instance_type[] = {
     {"the restore is in progress", "r.status.restoreTime=null", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_backup_brings_the_uuid_of_its_tpm_state,
-                    BACKUP("VirtualMachine") UUIDS(IN_BACKUP), choose_definition),
-        SCENE_TABLE(a_snapshot_leaves_what_belongs_to_other_pvcs,
-                    SNAPSHOT("VirtualMachine") UUIDS(IN_SNAPSHOT), choose_definition),
-        SCENE_TABLE(a_backup_brings_the_images_of_its_data,
-                    BACKUP("Deployment") IMAGES("db.", "2") IMAGES(IN_BACKUP "workload.", "1"),
-                    choose_definition),
-        SCENE_TABLE(pods_start_only_from_the_restored_template, RESTORE REPLACED,
-                    write_definition),
-        SCENE_TABLE(an_undo_records_what_ran, RESTORE "db.apiVersion=v1 " RUNS_V1,
-                    record_for_undo),
-        SCENE_TABLE(a_restored_vm_accepts_another_instance_type, PINNED, unpin_revisions),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_restored_vm_accepts_another_instance_type, PINNED, unpin_revisions);

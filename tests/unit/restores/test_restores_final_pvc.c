@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chain/lineage.h"
+#include "lib/test.h"
 #include "runtime/names.h"
 
 #define REQUEST "spec.resources.requests.storage"
@@ -92,6 +93,8 @@ static const struct scene_case the_pvc_keeps_its_spec[] = {
      SPEC("earlier", "2Gi", "2Gi")},
 };
 
+SCENE_TEST(the_pvc_keeps_its_spec, BEGIN SHOW_SPEC, begin);
+
 #define SHOW_METADATA \
     "show=['pvc.metadata.labels','pvc.metadata.annotations','pvc.spec.dataSourceRef'] "
 #define RENAMED "entry.claimName=other "
@@ -133,6 +136,8 @@ static const struct scene_case its_other_metadata_comes_from_the_snapshot[] = {
     {"a copy for no workload", LOW_MEMORY RENAMED OF_PVCS "taken.claim#operator=db", ""},
     {"a PVC in its own place", OF_PVCS "taken.claim#operator=db", "labels={operator:db}"},
 };
+
+SCENE_TEST(its_other_metadata_comes_from_the_snapshot, BEGIN SHOW_METADATA, begin);
 
 /* --- Until the PVC is created --- */
 
@@ -203,6 +208,9 @@ static const struct scene_case it_keeps_its_lasting_owners[] = {
      "ownerReferences=[{kind:VirtualMachine,name:web,uid:web}]"},
 };
 
+SCENE_TEST(it_keeps_its_lasting_owners, RESTORE "show=['pvc.metadata.ownerReferences'] ",
+           update);
+
 #define MANAGERS(list) "data.metadata.managedFields=[" list "] "
 #define OF_SOURCE                                                                              \
     MANAGERS("{'fieldsV1':{'f:spec':{'f:dataSource':{},'f:dataSourceRef':{},'f:selector':{}}}" \
@@ -227,6 +235,9 @@ static const struct scene_case it_records_its_field_managers[] = {
     {"they are too large", KNOWN SECOND "padding=196609", ""},
 };
 
+SCENE_TEST(it_records_its_field_managers, RESTORE "show=['volume.claim.fieldManagers'] ",
+           update);
+
 #define RAISED "data." REQUEST "='2Gi' "
 
 static const struct scene_case it_follows_a_raised_request[] = {
@@ -239,6 +250,11 @@ static const struct scene_case it_follows_a_raised_request[] = {
     {"a move with a size", RAISED MOVE "r.spec.move.size='1Gi'", "storage=1Gi"},
     {"the undo of a move", RAISED "r.status.operation=Move", "storage=1Gi"},
 };
+
+SCENE_TEST(it_follows_a_raised_request,
+           RESTORE VOLUME "claim." REQUEST "='1Gi' new.spec.capacity.storage='2Gi' "
+                          "show=['pvc." REQUEST "'] ",
+           update);
 
 #define ON(nodes)                                                                          \
     "new.spec.nodeAffinity.required.nodeSelectorTerms=[{'matchFields':[{'operator':'In','" \
@@ -257,6 +273,12 @@ static const struct scene_case its_node_and_provisioner_are_those_of_the_new_pv[
     {"a move has chosen the node", ON("'a','b'") WAS_ON("a") VOLUME "nodeName=b", NODE("b")},
     {"the StorageClass selects no node", ON("'b'") "class.volumeBindingMode=Immediate", ""},
 };
+
+SCENE_TEST(its_node_and_provisioner_are_those_of_the_new_pv,
+           RESTORE "a.kind=Node b.kind=Node c.kind=Node class.kind=StorageClass "
+                   "class.volumeBindingMode=WaitForFirstConsumer "
+                   "new.spec.storageClassName=class show=['pvc.metadata.annotations'] ",
+           update);
 
 static void build(struct scene *s)
 {
@@ -277,6 +299,8 @@ static const struct scene_case it_references_the_new_pv_and_the_restore[] = {
      "pvc={apiVersion:v1,kind:PersistentVolumeClaim,metadata:{labels:{" DC_WR_LABEL_UID
      ":r},name:data,namespace:n},spec:{volumeName:copy}}"},
 };
+
+SCENE_TEST(it_references_the_new_pv_and_the_restore, RESTORE, build);
 
 /* --- After it is created --- */
 
@@ -315,31 +339,7 @@ static const struct scene_case its_fields_are_released_at_the_end[] = {
     {"the namespace is being deleted", "ns.kind=Namespace ns" DELETING, ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(the_pvc_keeps_its_spec, BEGIN SHOW_SPEC, begin),
-        SCENE_TABLE(its_other_metadata_comes_from_the_snapshot, BEGIN SHOW_METADATA, begin),
-        SCENE_TABLE(it_keeps_its_lasting_owners,
-                    RESTORE "show=['pvc.metadata.ownerReferences'] ", update),
-        SCENE_TABLE(it_records_its_field_managers,
-                    RESTORE "show=['volume.claim.fieldManagers'] ", update),
-        SCENE_TABLE(it_follows_a_raised_request,
-                    RESTORE VOLUME "claim." REQUEST "='1Gi' new.spec.capacity.storage='2Gi' "
-                                   "show=['pvc." REQUEST "'] ",
-                    update),
-        SCENE_TABLE(its_node_and_provisioner_are_those_of_the_new_pv,
-                    RESTORE
-                    "a.kind=Node b.kind=Node c.kind=Node class.kind=StorageClass "
-                    "class.volumeBindingMode=WaitForFirstConsumer "
-                    "new.spec.storageClassName=class show=['pvc.metadata.annotations'] ",
-                    update),
-        SCENE_TABLE(it_references_the_new_pv_and_the_restore, RESTORE, build),
-        SCENE_TABLE(its_fields_are_released_at_the_end,
-                    RESTORE REPLACING REBOUND "db" BY_DECANT "data" BY_DECANT VOLUME
-                                              "claim.fieldManagers=[{'manager':'helm'}] ",
-                    release),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(its_fields_are_released_at_the_end,
+           RESTORE REPLACING REBOUND "db" BY_DECANT "data" BY_DECANT VOLUME
+                                     "claim.fieldManagers=[{'manager':'helm'}] ",
+           release);

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_initial_status.c - what a new restore is to do, and what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "runtime/names.h"
@@ -73,7 +68,7 @@ static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
     return dc_wr_build_initial_status(restore, &f, "2026-01-31T12:00:00Z", refusal);
 }
 
-static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
+TEST(each_target_gets_its_pvc_names_or_a_refusal)
 {
 #define COPY       "{\"kind\":\"StatefulSet\",\"name\":\"copy\"}"
 #define PVC(name)  "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"" name "\"}"
@@ -127,7 +122,6 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
          "TargetRuns"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autobuf struct dc_buf names = DC_BUF(1024);
         struct dc_ws_refusal refusal;
@@ -143,7 +137,7 @@ static void each_target_gets_its_pvc_names_or_a_refusal(void **state)
 }
 
 /* It gets another name and StorageClass, and does not run. */
-static void the_workload_definition_is_adapted_to_its_target(void **state)
+TEST(the_workload_definition_is_adapted_to_its_target)
 {
     static const struct row row = {
         .target = COPY, .more = "{\"storageClassName\":\"new\"}", .snapshot = OF_SET};
@@ -153,7 +147,6 @@ static void the_workload_definition_is_adapted_to_its_target(void **state)
     const json_t *pod_volume =
         json_array_get(dc_json_at(status, "workload.spec.template.spec.volumes"), 0);
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(volume, "claim.spec.storageClassName"), "new");
     assert_string_equal(dc_json_text_or_empty(volume, "copyName"), "restore-u-0");
     assert_string_equal(dc_json_text_or_empty(status, "workload.metadata.name"), "copy");
@@ -163,7 +156,7 @@ static void the_workload_definition_is_adapted_to_its_target(void **state)
 }
 
 /* Each volume goes to the node of its original, or of another PVC of its pod. */
-static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
+TEST(new_volumes_are_placed_near_the_pvcs_of_their_pod)
 {
     static const struct row row = {
         .target = COPY,
@@ -180,7 +173,6 @@ static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status = begin(&row, &refusal);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(expected); i++) {
         dc_autojson json_t *copy = dc_wr_build_temporary_pvc(
             restore, json_array_get(json_object_get(status, "volumes"), i));
@@ -195,7 +187,7 @@ static void new_volumes_are_placed_near_the_pvcs_of_their_pod(void **state)
 }
 
 /* Nothing may prune it, populate it, or mistake it for the original VM's state. */
-static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
+TEST(a_copy_keeps_no_metadata_that_other_controllers_act_on)
 {
     static const struct row row = {
         .target = PVC("mine"),
@@ -215,7 +207,6 @@ static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status = begin(&row, &refusal);
 
-    (void)state;
     assert_true(json_equal(
         dc_json_at(json_array_get(json_object_get(status, "volumes"), 0), "claim.metadata"),
         expected));
@@ -237,7 +228,7 @@ static void a_copy_keeps_no_metadata_that_other_controllers_act_on(void **state)
     "\"root\"}},{\"name\":\"d\",\"memoryDump\":{\"claimName\":\"dump\"}}]}}}}}}"
 
 /* The copy is stopped, references its own PVCs, and has no identity of the original. */
-static void a_vm_can_be_restored_under_another_name(void **state)
+TEST(a_vm_can_be_restored_under_another_name)
 {
     static const struct row row = {.target = "{" MACHINE "\"copy\"}", .snapshot = OF_MACHINE};
     struct dc_ws_refusal refusal;
@@ -253,13 +244,12 @@ static void a_vm_can_be_restored_under_another_name(void **state)
               "\"cdi.kubevirt.io/storage.populatedFor\":\"copy-root\"}},\"spec\":{}}");
     const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 
-    (void)state;
     assert_true(json_equal(json_object_get(status, "workload"), expected));
     assert_true(json_equal(json_object_get(volume, "claim"), claim));
     assert_int_equal(dc_json_int(status, "replicas"), 0);
 }
 
-static void a_running_vm_is_restored_only_with_stop_target(void **state)
+TEST(a_running_vm_is_restored_only_with_stop_target)
 {
     static const struct {
         const char *strategy, *status, *policy, *expected; /* run strategy, or the reason */
@@ -271,7 +261,6 @@ static void a_running_vm_is_restored_only_with_stop_target(void **state)
         {"Always", "\"created\":true", "StopTarget", "Always"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autofree char *machine =
             dc_asprintf(RUNNING_MACHINE, rows[i].strategy, rows[i].status);
@@ -288,18 +277,4 @@ static void a_running_vm_is_restored_only_with_stop_target(void **state)
                                    : refusal.reason,
                             rows[i].expected);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_vm_can_be_restored_under_another_name),
-        cmocka_unit_test(a_running_vm_is_restored_only_with_stop_target),
-        cmocka_unit_test(new_volumes_are_placed_near_the_pvcs_of_their_pod),
-        cmocka_unit_test(a_copy_keeps_no_metadata_that_other_controllers_act_on),
-        cmocka_unit_test(each_target_gets_its_pvc_names_or_a_refusal),
-        cmocka_unit_test(the_workload_definition_is_adapted_to_its_target),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 /* test_restores_kept_limit.c - whether a namespace has room for the PVs that a restore keeps. */
 #include "restore_scene.h"
 
+#include "lib/test.h"
 #include "restores/kept_limit.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_inventory.h"
@@ -80,6 +81,8 @@ static const struct scene_case kept_pvs_stay_within_the_size_limit[] = {
     {"an undo", "option=1 " REUSED, ""},
 };
 
+SCENE_TEST(kept_pvs_stay_within_the_size_limit, BASE, check_limit);
+
 #define QUOTA(name, amount) "q.kind=ResourceQuota q.spec.hard={'" name "':'" amount "'} "
 #define BYTES(amount)       QUOTA("requests.storage", amount)
 #define OF_CLASS(class)     class ".storageclass.storage.k8s.io/persistentvolumeclaims"
@@ -144,6 +147,8 @@ static const struct scene_case kept_pvs_count_against_the_quota[] = {
     {"it has ended", SWAPPING "o.status.phase=Succeeded", ""},
 };
 
+SCENE_TEST(kept_pvs_count_against_the_quota, BASE BYTES("299"), check_limit);
+
 static const struct scene_case without_a_quota_a_pvc_has_five[] = {
     {"the fifth", "k5=null", ""},
     {"the sixth", "",
@@ -159,14 +164,5 @@ static const struct scene_case without_a_quota_a_pvc_has_five[] = {
     {"so does the annotation", LIMIT("1Ki"), ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(kept_pvs_stay_within_the_size_limit, BASE, check_limit),
-        SCENE_TABLE(kept_pvs_count_against_the_quota, BASE BYTES("299"), check_limit),
-        SCENE_TABLE(without_a_quota_a_pvc_has_five,
-                    BASE KEPT("k2") KEPT("k3") KEPT("k4") KEPT("k5"), check_limit),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(without_a_quota_a_pvc_has_five, BASE KEPT("k2") KEPT("k3") KEPT("k4") KEPT("k5"),
+           check_limit);

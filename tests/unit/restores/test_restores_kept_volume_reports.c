@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "restores/kept_volume_reports.h"
 #include "runtime/storage/kept_inventory.h"
@@ -55,7 +56,7 @@ static void describe_report(struct scene *s)
     assert_null(reconcile_namespace(s));
 }
 
-static void a_namespace_lists_only_its_own_kept_pvs(void **state)
+TEST(a_namespace_lists_only_its_own_kept_pvs)
 {
     static const struct scene_case rows[] = {
         {"one kept PV", "", "1/1 1024 a::Replaced:1024"},
@@ -76,7 +77,6 @@ static void a_namespace_lists_only_its_own_kept_pvs(void **state)
          "n.metadata.name=decant-volumes a.spec.claimRef.namespace=decant-volumes", ""},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), describe_report);
 }
 
@@ -93,12 +93,11 @@ static void describe_long_report(struct scene *s)
     describe_report(s);
 }
 
-static void a_long_list_is_cut_but_counted(void **state)
+TEST(a_long_list_is_cut_but_counted)
 {
     static const struct scene_case rows[] = {
         {"300 kept PVs", "", "200/300 307200 a::Replaced:1024 b001::Replaced:1024"}};
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), describe_long_report);
 }
 
@@ -117,7 +116,7 @@ static void describe_usage(struct scene *s)
 #define USES(prefix, n, bytes) \
     prefix "persistentvolumeclaims=" n "," prefix "requests.storage=" bytes
 
-static void a_namespace_reports_the_quota_that_its_kept_pvs_use(void **state)
+TEST(a_namespace_reports_the_quota_that_its_kept_pvs_use)
 {
     static const struct scene_case rows[] = {
         {"an earlier release has kept the PV", "", "none"},
@@ -128,17 +127,5 @@ static void a_namespace_reports_the_quota_that_its_kept_pvs_use(void **state)
         {"it is gone", "a=null n@" DC_ANNOTATION_KEPT_USAGE "=outdated", "none"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), describe_usage);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_namespace_reports_the_quota_that_its_kept_pvs_use),
-        cmocka_unit_test(a_namespace_lists_only_its_own_kept_pvs),
-        cmocka_unit_test(a_long_list_is_cut_but_counted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

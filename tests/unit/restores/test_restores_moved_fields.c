@@ -3,6 +3,7 @@
 #include "restore_scene.h"
 
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #define CLASS        "spec.storageClassName"
 #define MOVED(value) "data@" DC_WR_ANNOTATION_MOVED "='" value "' "
@@ -58,6 +59,14 @@ static const struct scene_case every_swap_records_what_it_changes[] = {
      "moved=spec.volumeName"},
     {"the manifest has no PV", STATIC APPLIED "=other", ""},
 };
+
+SCENE_TEST(every_swap_records_what_it_changes,
+           RESTORE "r.status=null r.spec.target={'kind':'PersistentVolumeClaim'} "
+                   "fast.kind=StorageClass data.spec=" SPEC
+                   "data.spec.volumeName=old data@" DC_ANNOTATION_BOUND_BY_CONTROLLER
+                   "=yes snapshot.status.volumes=[{'claimName':'data','claim':{"
+                   "'metadata':{},'spec':" SPEC "}}] ",
+           describe_annotation);
 
 static void reconcile_claim(struct scene *s)
 {
@@ -122,6 +131,11 @@ static const struct scene_case only_an_applied_manifest_ends_the_protection[] = 
      "unprotected"},
 };
 
+SCENE_TEST(only_an_applied_manifest_ends_the_protection,
+           "data.kind=PersistentVolumeClaim data.metadata.name=d-db-0 data.spec=" SPEC
+           "data.metadata.creationTimestamp=b db.kind=StatefulSet " MOVED(CLASS),
+           reconcile_claim);
+
 static void reconcile_namespace(struct scene *s)
 {
     dc_wr_protected_owners_reconciler.reconcile(s->view, scene_get(s, "n"), NULL, &s->out);
@@ -150,23 +164,5 @@ static const struct scene_case the_namespace_lists_the_owners_of_protected_pvcs[
     {"the namespace is being deleted", "n" DELETING, ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(every_swap_records_what_it_changes,
-                    RESTORE "r.status=null r.spec.target={'kind':'PersistentVolumeClaim'} "
-                            "fast.kind=StorageClass data.spec=" SPEC
-                            "data.spec.volumeName=old data@" DC_ANNOTATION_BOUND_BY_CONTROLLER
-                            "=yes snapshot.status.volumes=[{'claimName':'data','claim':{"
-                            "'metadata':{},'spec':" SPEC "}}] ",
-                    describe_annotation),
-        SCENE_TABLE(only_an_applied_manifest_ends_the_protection,
-                    "data.kind=PersistentVolumeClaim data.metadata.name=d-db-0 data.spec=" SPEC
-                    "data.metadata.creationTimestamp=b db.kind=StatefulSet " MOVED(CLASS),
-                    reconcile_claim),
-        SCENE_TABLE(the_namespace_lists_the_owners_of_protected_pvcs,
-                    "n.kind=Namespace " OWNED("data", "u1"), reconcile_namespace),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_namespace_lists_the_owners_of_protected_pvcs,
+           "n.kind=Namespace " OWNED("data", "u1"), reconcile_namespace);

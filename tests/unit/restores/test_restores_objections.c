@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "lib/test.h"
 #include "restores/metadata_loss.h"
 #include "restores/mixed_ages.h"
 
@@ -90,6 +91,8 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
      OF_PVCS PARTIAL "snapshot.status.excludedVolumes.0.reason=NotAClaim", ""},
 };
 
+SCENE_TEST(no_workload_starts_on_pvcs_of_mixed_age, RESTORE REPLICAS, describe_objection);
+
 #define ACCEPTS(key)    key ".spec.acceptedLosses=['MetadataNotPreserved'] "
 #define INDICATES(name) "snapshot.status.sourceIndications=[{'indication':'" name "'}] "
 
@@ -104,6 +107,9 @@ static const struct scene_case a_lossy_snapshot_must_have_said_so[] = {
     {"a backup has lost it already", BACKUP, ""},
     {"nothing is lost", "r.status.notPreserved=null", ""},
 };
+
+SCENE_TEST(a_lossy_snapshot_must_have_said_so, RESTORE "r.status.notPreserved=owners ",
+           describe_objection);
 
 #define BY_POD                                                                               \
     MOVE "r.status.refusesLosses=true r.spec.move={'size':'2Gi'} "                           \
@@ -148,16 +154,4 @@ static const struct scene_case pods_move_files_only_if_the_loss_is_accepted[] = 
      "LossNotAccepted"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(no_workload_starts_on_pvcs_of_mixed_age, RESTORE REPLICAS,
-                    describe_objection),
-        SCENE_TABLE(a_lossy_snapshot_must_have_said_so, RESTORE "r.status.notPreserved=owners ",
-                    describe_objection),
-        SCENE_TABLE(pods_move_files_only_if_the_loss_is_accepted, RESTORE BY_POD,
-                    describe_objection),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(pods_move_files_only_if_the_loss_is_accepted, RESTORE BY_POD, describe_objection);

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_observe.c - from the objects of a namespace to what a restore has to do next, and the objects for that. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 
@@ -39,7 +34,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void each_state_of_the_objects_leads_to_the_next_step(void **state)
+TEST(each_state_of_the_objects_leads_to_the_next_step)
 {
     static const struct {
         const char *name;
@@ -82,7 +77,6 @@ static void each_state_of_the_objects_leads_to_the_next_step(void **state)
          DC_WR_DELETE_OLD},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autofree char *claims_text = dc_asprintf("[%s]", rows[i].claims);
         dc_autofree char *restore_text =
@@ -102,7 +96,7 @@ static void each_state_of_the_objects_leads_to_the_next_step(void **state)
     }
 }
 
-static void the_temporary_pvc_final_pvc_and_clone_are_built(void **state)
+TEST(the_temporary_pvc_final_pvc_and_clone_are_built)
 {
     dc_autojson json_t *restore = parse(RESTORE(NOTED, ""));
     const json_t *volume = json_array_get(dc_json_at(restore, "status.volumes"), 0);
@@ -110,7 +104,6 @@ static void the_temporary_pvc_final_pvc_and_clone_are_built(void **state)
     dc_autojson json_t *claim = dc_wr_build_final_pvc(restore, volume);
     dc_autojson json_t *clone = dc_wr_build_source(restore, volume, NULL);
 
-    (void)state;
     /*
      * A copy is owned by the restore. A restored PVC must not be, or deleting the restore would
      * delete the data.
@@ -123,14 +116,4 @@ static void the_temporary_pvc_final_pvc_and_clone_are_built(void **state)
     assert_string_equal(dc_json_text_or_empty(claim, "spec.volumeName"), "pv");
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
     assert_string_equal(dc_json_label(claim, "app"), "db");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_state_of_the_objects_leads_to_the_next_step),
-        cmocka_unit_test(the_temporary_pvc_final_pvc_and_clone_are_built),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_old_volumes.c - when a replaced PV is kept, and when it is given up. */
+#include "lib/test.h"
 #include "restore_scene.h"
 
 #include <string.h>
@@ -28,7 +29,7 @@ static void describe_dangers(struct scene *s)
     scene_add(s, true, "%s", dc_wr_get_own_policy(scene_get(s, "old")));
 }
 
-static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
+TEST(deleting_a_pv_can_destroy_snapshots_and_data)
 {
     static const struct scene_case rows[] = {
         {"a CSI volume", "", "snapshots data Delete"},
@@ -47,7 +48,6 @@ static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
          "Retain"},
     };
 
-    (void)state;
     scene_check(RESTORE CSI, rows, DC_LEN(rows), describe_dangers);
 }
 
@@ -66,7 +66,7 @@ static void keep_volume(struct scene *s)
               "warns");
 }
 
-static void a_kept_pv_is_retained_and_records_why(void **state)
+TEST(a_kept_pv_is_retained_and_records_why)
 {
     static const struct scene_case rows[] = {
         {"it may have snapshots", CSI,
@@ -98,7 +98,6 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
          "patch:new checks:uid checks:uid checks:resourceVersion " POLICY "Delete"},
     };
 
-    (void)state;
     scene_check(RESTORE REPLACING, rows, DC_LEN(rows), keep_volume);
 }
 
@@ -168,7 +167,7 @@ static void reconcile_undo(struct scene *s)
 #define UNDOING "u.kind=WorkloadRestore u.spec.snapshotName=undo "
 #define CREATES "create:PersistentVolumeClaim"
 
-static void deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced(void **state)
+TEST(deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced)
 {
     static const struct scene_case rows[] = {
         {"a replaced PV", "", GIVEN_UP("Deleted")},
@@ -194,7 +193,6 @@ static void deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced(void **
         {"the finalizer is gone", "undo.metadata.finalizers=null", ""},
     };
 
-    (void)state;
     scene_check(ENDED "undo" DELETING, rows, DC_LEN(rows), reconcile_undo);
 }
 
@@ -202,7 +200,7 @@ static void deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced(void **
     "undo.spec.undo.restoreName=r r.status.conditions=[{'type':'WorkloadReady'}] " \
     "r.status.conditions.0.status="
 
-static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
+TEST(an_undo_snapshot_ends_when_its_pvs_are_gone)
 {
     static const struct scene_case rows[] = {
         {"its PV exists", "", "finished"},
@@ -238,11 +236,10 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
          "finished"},
     };
 
-    (void)state;
     scene_check(ENDED, rows, DC_LEN(rows), reconcile_undo);
 }
 
-static void an_old_pv_has_a_pvc_only_while_it_is_read(void **state)
+TEST(an_old_pv_has_a_pvc_only_while_it_is_read)
 {
     static const struct scene_case rows[] = {
         {"an export needs it", "", CREATES},
@@ -268,7 +265,6 @@ static void an_old_pv_has_a_pvc_only_while_it_is_read(void **state)
          "delete:reader even-if-changed finished"},
     };
 
-    (void)state;
     scene_check(ENDED EXPORT, rows, DC_LEN(rows), reconcile_undo);
 }
 
@@ -283,7 +279,7 @@ static void reconcile_abandoned(struct scene *s)
 #define RECORDS \
     "patch:new checks:uid checks:uid kept-because=MaybeShared kept-for=n/restore-" UID "-0"
 
-static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
+TEST(the_retained_pv_of_a_failed_restore_is_recorded)
 {
     static const struct scene_case rows[] = {
         {"its restore is gone", "", RECORDS},
@@ -300,22 +296,7 @@ static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
         {"a name with another prefix", HAD_PVC("unknown-" UID "-0"), ""},
     };
 
-    (void)state;
     scene_check(
         RESTORE HAD_PVC("restore-" UID "-0") "new.status.phase=Released r.metadata.uid=other ",
         rows, DC_LEN(rows), reconcile_abandoned);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(deleting_a_pv_can_destroy_snapshots_and_data),
-        cmocka_unit_test(a_kept_pv_is_retained_and_records_why),
-        cmocka_unit_test(deleting_an_undo_snapshot_gives_up_only_what_it_has_replaced),
-        cmocka_unit_test(an_undo_snapshot_ends_when_its_pvs_are_gone),
-        cmocka_unit_test(an_old_pv_has_a_pvc_only_while_it_is_read),
-        cmocka_unit_test(the_retained_pv_of_a_failed_restore_is_recorded),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
  * test_restores_plan.c - restores in a small world: wherever one is interrupted, cut in half or given up, the workload ends
  * with all of its old volumes or all of the restored ones, and no data is ever without a PVC or a volume that is kept.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "restores/plan.h"
 
 enum { VOLUMES = 2, STEPS = 80 };
@@ -264,9 +259,8 @@ static void expect_end(const struct world *w, bool restored)
 
 /* --- Tests --- */
 
-static void a_restore_succeeds_after_a_crash_at_any_step(void **state)
+TEST(a_restore_succeeds_after_a_crash_at_any_step)
 {
-    (void)state;
     for (int cut = -1; cut < 30; cut++)
         for (size_t most = 0; most < VOLUMES; most++) {
             struct world w = make_world();
@@ -281,11 +275,10 @@ static void a_restore_succeeds_after_a_crash_at_any_step(void **state)
 }
 
 /* A restore rolls back if it has not replaced anything yet, and finishes otherwise. */
-static void a_deleted_restore_rolls_back_or_finishes_at_any_step(void **state)
+TEST(a_deleted_restore_rolls_back_or_finishes_at_any_step)
 {
     bool both[2] = {false};
 
-    (void)state;
     for (int steps = 0; steps < 30; steps++) {
         struct world w = make_world();
 
@@ -301,22 +294,20 @@ static void a_deleted_restore_rolls_back_or_finishes_at_any_step(void **state)
     assert_true(both[false] && both[true]);
 }
 
-static void a_copy_that_fails_changes_nothing(void **state)
+TEST(a_copy_that_fails_changes_nothing)
 {
     struct world w = make_world();
 
-    (void)state;
     w.copy_fails = true;
     run_world(&w, STEPS, -1, 0);
     assert_int_equal(w.phase, DC_WR_FAILED);
     expect_end(&w, false);
 }
 
-static void a_definition_that_is_refused_changes_nothing(void **state)
+TEST(a_definition_that_is_refused_changes_nothing)
 {
     bool both[2] = {false};
 
-    (void)state;
     /* The step at which the API server begins to reject the template. */
     for (int steps = 0; steps < 30; steps++) {
         struct world w = make_world();
@@ -338,11 +329,10 @@ static void a_definition_that_is_refused_changes_nothing(void **state)
     assert_true(both[false] && both[true]);
 }
 
-static void a_restore_fails_if_an_operator_keeps_starting_the_workload(void **state)
+TEST(a_restore_fails_if_an_operator_keeps_starting_the_workload)
 {
     struct world w = make_world();
 
-    (void)state;
     w.restarts = true;
     run_world(&w, STEPS, -1, 0);
     assert_int_equal(w.phase, DC_WR_FAILED);
@@ -350,9 +340,8 @@ static void a_restore_fails_if_an_operator_keeps_starting_the_workload(void **st
     expect_end(&w, false);
 }
 
-static void deleting_the_namespace_at_any_step_leaves_no_volume(void **state)
+TEST(deleting_the_namespace_at_any_step_leaves_no_volume)
 {
-    (void)state;
     for (int steps = 0; steps < 30; steps++) {
         struct world w = make_world();
 
@@ -370,14 +359,13 @@ static void deleting_the_namespace_at_any_step_leaves_no_volume(void **state)
 }
 
 /* The user has stopped the workload, and its pod has not terminated yet. */
-static void a_restore_waits_for_terminating_pods(void **state)
+TEST(a_restore_waits_for_terminating_pods)
 {
     struct dc_wr_volume volumes[VOLUMES];
     struct world w = make_world();
     struct dc_wr_observed o;
     struct dc_wr_plan p;
 
-    (void)state;
     w.held = true;
     for (size_t i = 0; i < VOLUMES; i++)
         w.volumes[i] = (struct volume){.old = true,
@@ -393,19 +381,4 @@ static void a_restore_waits_for_terminating_pods(void **state)
     assert_true(p.polls);
     assert_string_equal(p.reason, "InUse");
     assert_non_null(strstr(p.message, "pod pod"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_restore_succeeds_after_a_crash_at_any_step),
-        cmocka_unit_test(a_deleted_restore_rolls_back_or_finishes_at_any_step),
-        cmocka_unit_test(a_copy_that_fails_changes_nothing),
-        cmocka_unit_test(a_definition_that_is_refused_changes_nothing),
-        cmocka_unit_test(a_restore_fails_if_an_operator_keeps_starting_the_workload),
-        cmocka_unit_test(deleting_the_namespace_at_any_step_leaves_no_volume),
-        cmocka_unit_test(a_restore_waits_for_terminating_pods),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/scene_server.h"
+#include "lib/test.h"
 #include "runtime/process/runtime.h"
 #include "runtime/stop_names.h"
 #include "runtime/storage/kept_inventory.h"
@@ -106,6 +107,8 @@ static const struct scene_case nothing_is_replaced_on_unknown_facts[] = {
      RUNNING "r.metadata.resourceVersion='30' meanwhile=r.metadata.resourceVersion=02", ""},
 };
 
+SCENE_TEST(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore);
+
 static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[] = {
     {"it succeeds", "", "fenced=true"},
     {"the old PVC still has the name", "write.persistentvolumeclaims=exists", "fenced=true"},
@@ -127,6 +130,9 @@ static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[
     {"an unrelated pod uses the PVC", POD, "InUse"},
 };
 
+SCENE_TEST(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,
+           reconcile_restore);
+
 #define BY_DECANT \
     "db.metadata.managedFields=[{'manager':'decant-controller','fieldsV1':{'f:spec':{}}}] "
 
@@ -146,6 +152,8 @@ static const struct scene_case success_needs_a_running_workload[] = {
     {"a failed restore cannot read it", "r.status.phase=Failed read.statefulsets=denied",
      DENIED},
 };
+
+SCENE_TEST(success_needs_a_running_workload, RESTORE REPLACED SAME_TEMPLATE, reconcile_restore);
 
 /* Returns true if the restore has failed. The fence is confirmed as soon as it is probed. */
 static bool run_round(struct scene *s, void *state)
@@ -237,6 +245,8 @@ static const struct scene_case every_wait_under_the_fence_has_a_deadline[] = {
     {"a restore that has stopped nothing waits for a person",
      RUNNING POD "r.status.fenced=false", "InUse minute=35"},
 };
+
+SCENE_TEST(every_wait_under_the_fence_has_a_deadline, RESTORE UNDER_FENCE, let_time_pass);
 
 /* --- Which objects are read --- */
 
@@ -388,6 +398,8 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"PVCs have no references", REFERENCES "r.spec.target.kind=PersistentVolumeClaim", ""},
 };
 
+SCENE_TEST(every_object_that_matters_is_read, RESTORE "round=2 ", list_reads);
+
 /* --- Workloads and pods --- */
 
 static void describe_workload(struct scene *s)
@@ -467,6 +479,8 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
     {"a pod uses another PVC", STATE_PVC POD USES("logs"), "different"},
 };
 
+SCENE_TEST(only_the_recorded_workload_is_stopped_and_started, RESTORE, describe_workload);
+
 static void check_swap(struct scene *s)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
@@ -494,6 +508,9 @@ static const struct scene_case the_checks_see_what_the_swap_changes[] = {
     {"so is the PV of a prepared copy", PREPARED "new=null pending" NOWHERE, "Unschedulable"},
     {"that PV may still be replaced", "new=null pending" NOWHERE, ""},
 };
+
+SCENE_TEST(the_checks_see_what_the_swap_changes, RESTORE MOVE RUNNING OWN_POD "node.kind=Node ",
+           check_swap);
 
 /* --- The facts in the status --- */
 
@@ -578,6 +595,8 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
      "claimsNotRestored=[logs]"},
 };
 
+SCENE_TEST(the_status_records_what_later_steps_rely_on, RESTORE, record_facts);
+
 static void list_unrestored(struct scene *s)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
@@ -607,25 +626,4 @@ static const struct scene_case a_restore_reports_what_its_snapshot_lacks[] = {
     {"more than the status can list", ONLY_PVCS "excluded=300", "256:logs, wal"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(every_object_that_matters_is_read, RESTORE "round=2 ", list_reads),
-        SCENE_TABLE(only_the_recorded_workload_is_stopped_and_started, RESTORE,
-                    describe_workload),
-        SCENE_TABLE(the_checks_see_what_the_swap_changes,
-                    RESTORE MOVE RUNNING OWN_POD "node.kind=Node ", check_swap),
-        SCENE_TABLE(the_status_records_what_later_steps_rely_on, RESTORE, record_facts),
-        SCENE_TABLE(a_restore_reports_what_its_snapshot_lacks, RESTORE PARTIAL,
-                    list_unrestored),
-        SCENE_TABLE(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore),
-        SCENE_TABLE(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,
-                    reconcile_restore),
-        SCENE_TABLE(every_wait_under_the_fence_has_a_deadline, RESTORE UNDER_FENCE,
-                    let_time_pass),
-        SCENE_TABLE(success_needs_a_running_workload, RESTORE REPLACED SAME_TEMPLATE,
-                    reconcile_restore),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_restore_reports_what_its_snapshot_lacks, RESTORE PARTIAL, list_unrestored);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_repeats.c - the same source reaches a PVC twice only on the user's order. */
+#include "lib/test.h"
 #include "restore_scene.h"
 
 #include <string.h>
@@ -75,6 +76,8 @@ static const struct scene_case a_source_is_restored_once[] = {
      MOVE "r.spec.move.accessModes=['RWO'] then=r.spec.move.accessModes=null", "runs"},
 };
 
+SCENE_TEST(a_source_is_restored_once, RESTORE, check_repeat);
+
 static void describe_sources(struct scene *s)
 {
     const char *list = record_sources(s);
@@ -94,6 +97,8 @@ static const struct scene_case the_new_pv_continues_the_list[] = {
     {"an undo copies its PV",
      FROM("b,a") "taken.volumeName=new new@" DC_WR_ANNOTATION_RESTORED_FROM "=a", "snapshot,a"},
 };
+
+SCENE_TEST(the_new_pv_continues_the_list, RESTORE, describe_sources);
 
 /* Gives the PVC what the move `r` would leave behind. */
 static void move_claim(struct scene *s, char claim)
@@ -200,6 +205,9 @@ static const struct scene_case a_repeated_move_takes_only_the_remaining_pvcs[] =
     {"but not repeated", "moves=['X:abc','M:abc']", "AlreadyRestored"},
 };
 
+SCENE_TEST(a_repeated_move_takes_only_the_remaining_pvcs, THREE_REPLICAS,
+           list_remaining_claims);
+
 static void annotate_volumes(struct scene *s)
 {
     const struct dc_reconciler *r = &dc_wr_earlier_restore_reconciler;
@@ -234,18 +242,7 @@ static const struct scene_case restores_of_earlier_releases_count_too[] = {
     {"the PV is gone", VOLUME "volumeName=gone", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_source_is_restored_once, RESTORE, check_repeat),
-        SCENE_TABLE(the_new_pv_continues_the_list, RESTORE, describe_sources),
-        SCENE_TABLE(a_repeated_move_takes_only_the_remaining_pvcs, THREE_REPLICAS,
-                    list_remaining_claims),
-        SCENE_TABLE(restores_of_earlier_releases_count_too,
-                    RESTORE "r.status.phase=Succeeded r.status.startTime=b "
-                            "snapshot.metadata.creationTimestamp=b ",
-                    annotate_volumes),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(restores_of_earlier_releases_count_too,
+           RESTORE "r.status.phase=Succeeded r.status.startTime=b "
+                   "snapshot.metadata.creationTimestamp=b ",
+           annotate_volumes);

@@ -3,17 +3,12 @@
  * test_restores_requests.c - from the objects of a namespace to the status and the requests that follow, on bad days. Each
  * test changes one thing in a restore whose copy is complete.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "kube/response_status.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "restores/restores.h"
 
@@ -224,9 +219,8 @@ static bool has_body(const char *path, const char *text)
 #define PENDING \
     VOLUMES("'claim':{'spec':{}}"), "{'claims':{'copy':{'status':{'phase':'Pending'}}}}"
 
-static void every_write_is_checked_with_a_dry_run_first(void **state)
+TEST(every_write_is_checked_with_a_dry_run_first)
 {
-    (void)state;
     LOOK(DC_WR_UNTRIED, UNCOPIED);
     EXPECT("InProgress", "Copying",
            "try patch StatefulSet/db, try create Clone/copy, try create "
@@ -247,9 +241,8 @@ static void every_write_is_checked_with_a_dry_run_first(void **state)
     assert_true(dc_json_bool(result.status, "replacing"));
 }
 
-static void stopping_a_statefulset_deletes_no_pvc(void **state)
+TEST(stopping_a_statefulset_deletes_no_pvc)
 {
-    (void)state;
     LOOK(DC_WR_PASSED, fenced, deletes_claims, "{'workload':{'spec':{'replicas':5}}}");
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db");
     assert_true(has_body(
@@ -265,9 +258,8 @@ static void stopping_a_statefulset_deletes_no_pvc(void **state)
         "{'replicas':1,'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}"));
 }
 
-static void only_a_workload_that_the_restore_stopped_is_started(void **state)
+TEST(only_a_workload_that_the_restore_stopped_is_started)
 {
-    (void)state;
     LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed'"), "{'workload':{'spec':{'replicas':0}}}");
     EXPECT("Failed", "", "patch PersistentVolume/new");
     /* The status of an earlier release does not record this. */
@@ -276,7 +268,7 @@ static void only_a_workload_that_the_restore_stopped_is_started(void **state)
     EXPECT("Failed", "", "patch StatefulSet/db/scale");
 }
 
-static void nothing_is_stopped_while_other_pods_use_a_pvc(void **state)
+TEST(nothing_is_stopped_while_other_pods_use_a_pvc)
 {
     static const char *const deployment = "{'restore':{'spec':{'target':{'kind':'Deployment'}}}"
                                           ",'workload':{'kind':'Deployment'}}";
@@ -284,7 +276,6 @@ static void nothing_is_stopped_while_other_pods_use_a_pvc(void **state)
     "'labels':{'pod-template-hash':'h'},'ownerReferences':[{'kind':'ReplicaSet','name':'" name \
     "'}]"
 
-    (void)state;
     LOOK(DC_WR_PASSED, POD("", "Running"));
     EXPECT("InProgress", "InUse", "");
     LOOK(DC_WR_PASSED, POD("", "Succeeded"));
@@ -299,14 +290,13 @@ static void nothing_is_stopped_while_other_pods_use_a_pvc(void **state)
     EXPECT("InProgress", "InUse", "");
 }
 
-static void a_waiting_restore_reports_its_cause(void **state)
+TEST(a_waiting_restore_reports_its_cause)
 {
 #define WAITS(reason)                                                                    \
     "{'populations':{'copy':{'metadata':{'ownerReferences':[{'uid':'copy'}]},'status':{" \
     "'phase':'Pending','conditions':[{'type':'Populated','reason':'" reason              \
     "','message':'the cause'}]}}}}"
 
-    (void)state;
     LOOK(DC_WR_UNTRIED, PENDING, WAITS("StorageClassNotFound"));
     EXPECT("InProgress", "Copying", "");
     assert_true(says("copying data-db-0: the cause"));
@@ -317,7 +307,7 @@ static void a_waiting_restore_reports_its_cause(void **state)
     EXPECT("InProgress", "Copying", "create Clone/copy");
 }
 
-static void a_copy_counts_only_if_it_was_populated_from_the_snapshot(void **state)
+TEST(a_copy_counts_only_if_it_was_populated_from_the_snapshot)
 {
     static const char *const forged[] = {
         "{'volumes':{'new':{'metadata':{'annotations':null}}}}",
@@ -327,16 +317,14 @@ static void a_copy_counts_only_if_it_was_populated_from_the_snapshot(void **stat
         "{'claims':{'copy':{'metadata':{'deletionTimestamp':'t'}}}}",
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(forged); i++) {
         LOOK(DC_WR_PASSED, stopped, forged[i]);
         EXPECT("Failed", "CopyFailed", "");
     }
 }
 
-static void a_retain_policy_is_preserved(void **state)
+TEST(a_retain_policy_is_preserved)
 {
-    (void)state;
     LOOK(DC_WR_UNTRIED, "{'volumes':{'old':{'metadata':{'name':'old','uid':'old'},'spec':{'"
                         "claimRef':{'uid':'data-db-0'},'"
                         "persistentVolumeReclaimPolicy':'Retain'}}}}");
@@ -346,13 +334,12 @@ static void a_retain_policy_is_preserved(void **state)
 
 /* --- Others at work --- */
 
-static void one_restore_at_a_time(void **state)
+TEST(one_restore_at_a_time)
 {
 #define RIVAL(status)                                                                     \
     "{'restores':{'other':{'spec':{'target':{'kind':'PersistentVolumeClaim'}},'status':{" \
     "'phase':'InProgress','volumes':[{'claimName':'data-db-0'}]," status "}}}}"
 
-    (void)state;
     LOOK(DC_WR_PASSED, RIVAL("'startTime':'1'"));
     EXPECT("Failed", "RestoreInProgress", "");
     LOOK(DC_WR_PASSED, RIVAL("'startTime':'3','replacing':true"));
@@ -367,12 +354,11 @@ static void one_restore_at_a_time(void **state)
     EXPECT("InProgress", "Replacing", "delete PersistentVolumeClaim/data-db-0");
 }
 
-static void objects_that_others_create_during_a_restore_are_kept(void **state)
+TEST(objects_that_others_create_during_a_restore_are_kept)
 {
     static const char claim[] = "{'claims':{'data-db-0':{'metadata':{'uid':'theirs'}}}}";
     static const char workload[] = "{'workload':{'metadata':{'uid':'theirs'}}}";
 
-    (void)state;
     LOOK(DC_WR_PASSED, claim);
     EXPECT("Failed", "ClaimExists", "");
     LOOK(DC_WR_UNTRIED, stopped, reserved, claim);
@@ -386,12 +372,11 @@ static void objects_that_others_create_during_a_restore_are_kept(void **state)
     EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
 }
 
-static void no_old_pvc_is_deleted_until_all_new_volumes_exist(void **state)
+TEST(no_old_pvc_is_deleted_until_all_new_volumes_exist)
 {
     static const char two[] =
         VOLUMES(NOTED "},{'claimName':'b','copyName':'copy-b','volumeName':'gone'");
 
-    (void)state;
     LOOK(DC_WR_UNTRIED, stopped, reserved, two);
     EXPECT("Failed", "VolumeLost", "");
     LOOK(DC_WR_UNTRIED, stopped, reserved, two,
@@ -401,9 +386,8 @@ static void no_old_pvc_is_deleted_until_all_new_volumes_exist(void **state)
 
 /* --- The end --- */
 
-static void completion_needs_a_pv_that_references_the_pvc(void **state)
+TEST(completion_needs_a_pv_that_references_the_pvc)
 {
-    (void)state;
     LOOK(DC_WR_UNTRIED, reserved, bound, defined);
     EXPECT("Succeeded", "Complete", "");
     assert_null(json_object_get(result.status, "claimsNotRestored"));
@@ -421,7 +405,7 @@ static void completion_needs_a_pv_that_references_the_pvc(void **state)
 #define STATE_LABEL     "'labels':{'persistent-state-for':'db'}"
 #define STATE_OF(claim) ("{'claims':{'" claim "':{'metadata':{" STATE_LABEL "}}}}")
 
-static void a_vm_gets_the_objects_that_it_needs_to_start(void **state)
+TEST(a_vm_gets_the_objects_that_it_needs_to_start)
 {
     static const char machine[] =
         "{'restore':{'spec':{'target':{'kind':'VirtualMachine'}},'status':{'replicas':0,'"
@@ -438,7 +422,6 @@ static void a_vm_gets_the_objects_that_it_needs_to_start(void **state)
                                   "restore-uid':'u'}},'spec':{'template':{'spec':{'domain':{'"
                                   "firmware':{'uuid':'new'}}}}}}}";
 
-    (void)state;
     LOOK(DC_WR_UNTRIED, reserved, machine, "{'dataVolumes':{'data-db-0':{}}}");
     EXPECT("InProgress", "Replacing", "patch DataVolume/data-db-0");
     LOOK(DC_WR_UNTRIED, reserved, bound, machine, with_state, STATE_OF("later"));
@@ -460,20 +443,5 @@ static void a_vm_gets_the_objects_that_it_needs_to_start(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_write_is_checked_with_a_dry_run_first),
-        cmocka_unit_test(stopping_a_statefulset_deletes_no_pvc),
-        cmocka_unit_test(only_a_workload_that_the_restore_stopped_is_started),
-        cmocka_unit_test(nothing_is_stopped_while_other_pods_use_a_pvc),
-        cmocka_unit_test(a_waiting_restore_reports_its_cause),
-        cmocka_unit_test(a_copy_counts_only_if_it_was_populated_from_the_snapshot),
-        cmocka_unit_test(a_retain_policy_is_preserved),
-        cmocka_unit_test(one_restore_at_a_time),
-        cmocka_unit_test(objects_that_others_create_during_a_restore_are_kept),
-        cmocka_unit_test(no_old_pvc_is_deleted_until_all_new_volumes_exist),
-        cmocka_unit_test(completion_needs_a_pv_that_references_the_pvc),
-        cmocka_unit_test(a_vm_gets_the_objects_that_it_needs_to_start),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, free_result);
+    return t_run_tests(NULL, free_result);
 }

@@ -4,6 +4,7 @@
 
 #include "restore_scene.h"
 
+#include "lib/test.h"
 #include "runtime/storage/claim_selector.h"
 #include "runtime/storage/storage_class.h"
 
@@ -167,7 +168,7 @@ static void describe_start(struct scene *s)
         scene_fail_each_allocation(s, check_start_is_whole);
 }
 
-static void a_move_is_checked_before_anything_stops(void **state)
+TEST(a_move_is_checked_before_anything_stops)
 {
     static const struct scene_case rows[] = {
         {"a plain move", "", "data a 1Gi"},
@@ -238,11 +239,10 @@ static void a_move_is_checked_before_anything_stops(void **state)
          "TargetRuns"},
     };
 
-    (void)state;
     scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
 }
 
-static void a_move_drops_what_belongs_to_the_old_class(void **state)
+TEST(a_move_drops_what_belongs_to_the_old_class)
 {
     static const struct scene_case rows[] = {
         {"the selector and attributes class are kept",
@@ -255,11 +255,10 @@ static void a_move_drops_what_belongs_to_the_old_class(void **state)
          "data 1Gi unbindable"},
     };
 
-    (void)state;
     scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
 }
 
-static void a_move_of_pvcs_stops_their_workloads(void **state)
+TEST(a_move_of_pvcs_stops_their_workloads)
 {
     static const struct scene_case rows[] = {
         {"a StatefulSet", OWN_POD "oom=true", "data b 1Gi from=b stops=db"},
@@ -284,13 +283,12 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
          "SourceInUse"},
     };
 
-    (void)state;
     scene_check(NEW MOVE "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'} "
                          "r.spec.stopWorkloads=true ",
                 rows, DC_LEN(rows), describe_start);
 }
 
-static void a_move_goes_where_the_pod_can_run(void **state)
+TEST(a_move_goes_where_the_pod_can_run)
 {
     static const struct scene_case rows[] = {
         {"the pod's node", OWN_POD, "data b 1Gi from=b"},
@@ -368,11 +366,10 @@ static void a_move_goes_where_the_pod_can_run(void **state)
          REPLICAS APART "db.spec.template#app=db r.spec.move.nodeName=b", "Unschedulable"},
     };
 
-    (void)state;
     scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
 }
 
-static void an_undo_reuses_only_its_own_pvs(void **state)
+TEST(an_undo_reuses_only_its_own_pvs)
 {
     static const struct scene_case rows[] = {
         {"the old PV is reused", "", "old Delete"},
@@ -408,7 +405,6 @@ static void an_undo_reuses_only_its_own_pvs(void **state)
         {"a reader exists already", "reader.kind=PersistentVolumeClaim", "reader"},
     };
 
-    (void)state;
     scene_check(
         NEW UNDO LINKED
         "db=null r.spec.target={'kind':'PersistentVolumeClaim'} data.metadata.uid=later "
@@ -416,7 +412,7 @@ static void an_undo_reuses_only_its_own_pvs(void **state)
         rows, DC_LEN(rows), describe_start);
 }
 
-static void a_moved_pvc_keeps_its_spec(void **state)
+TEST(a_moved_pvc_keeps_its_spec)
 {
     static const struct scene_case rows[] = {
         {"a moved PVC", "oom=true", "vs 1Gi 3Gi class"},
@@ -434,7 +430,6 @@ static void a_moved_pvc_keeps_its_spec(void **state)
          "vs 1Gi 3072Mi class"},
     };
 
-    (void)state;
     scene_check(
         NEW ONLY_PVCS MOVED
         "=x show.class=true data.spec.volumeMode=Filesystem "
@@ -465,7 +460,7 @@ static void describe_warning(struct scene *s)
 #define EARLIER_SPEC \
     "PVC data gets its earlier spec back (1Gi of StorageClass c), so update your manifests"
 
-static void a_restore_reports_what_it_reverts_of_a_move(void **state)
+TEST(a_restore_reports_what_it_reverts_of_a_move)
 {
     static const struct scene_case rows[] = {
         {"a larger volume", "",
@@ -481,7 +476,6 @@ static void a_restore_reports_what_it_reverts_of_a_move(void **state)
         {"a move itself", MOVE, ""},
     };
 
-    (void)state;
     scene_check(RESTORE MOVED
                 "=x data.spec=" SPEC VOLUME "claim.spec=" SPEC
                 "data.status.capacity.storage='1Gi' new.spec.capacity.storage='3Gi' ",
@@ -504,7 +498,7 @@ static void describe_preparation(struct scene *s)
         "begins");
 }
 
-static void a_move_does_not_begin_with_an_incomplete_status(void **state)
+TEST(a_move_does_not_begin_with_an_incomplete_status)
 {
     static const struct scene_case rows[] = {
         {"a complete status", "", "begins"},
@@ -512,7 +506,6 @@ static void a_move_does_not_begin_with_an_incomplete_status(void **state)
         {"the target has no name", "r.spec.target.name=null", ""},
     };
 
-    (void)state;
     scene_check(RESTORE MOVE OWN_POD VOLUME "claim.metadata={} ", rows, DC_LEN(rows),
                 describe_preparation);
 }
@@ -528,12 +521,11 @@ static void describe_source_nodes(struct scene *s)
     scene_add(s, true, "%zu", json_array_size(json_object_get(status, "sourceNodes")));
 }
 
-static void a_move_follows_its_pod_to_another_node(void **state)
+TEST(a_move_follows_its_pod_to_another_node)
 {
     static const struct scene_case rows[] = {{"no pod", "", "1"},
                                              {"a pod on another node", OWN_POD, "2"}};
 
-    (void)state;
     scene_check(RESTORE MOVE "r.status.sourceNodes=['a'] ", rows, DC_LEN(rows),
                 describe_source_nodes);
 }
@@ -546,7 +538,7 @@ static void describe_reach(struct scene *s)
               "yes");
 }
 
-static void the_pod_must_reach_the_new_volume(void **state)
+TEST(the_pod_must_reach_the_new_volume)
 {
     static const struct scene_case rows[] = {
         {"any ready node", "", "yes"},
@@ -556,7 +548,6 @@ static void the_pod_must_reach_the_new_volume(void **state)
         {"a volume without affinity", VOLUME "nodeName=gone new.spec=null", "yes"},
     };
 
-    (void)state;
     scene_check(RESTORE "a.kind=Node b.kind=Node " ON("new", "b"), rows, DC_LEN(rows),
                 describe_reach);
 }
@@ -566,7 +557,7 @@ static void describe_owner(struct scene *s)
     scene_add(s, dc_wr_is_unowned_state_pvc(scene_get(s, "data"), scene_get(s, "db")), "adopt");
 }
 
-static void an_inactive_state_pvc_is_deleted_with_its_vm(void **state)
+TEST(an_inactive_state_pvc_is_deleted_with_its_vm)
 {
     static const struct scene_case rows[] = {
         {"an ordinary PVC", "", ""},
@@ -574,7 +565,6 @@ static void an_inactive_state_pvc_is_deleted_with_its_vm(void **state)
         {"another VM's state", "data.metadata.name=persistent-state-for-web-abcde", ""},
     };
 
-    (void)state;
     scene_check(NEW, rows, DC_LEN(rows), describe_owner);
 }
 
@@ -596,28 +586,7 @@ static const struct scene_case a_restore_reports_volumes_from_different_stops[] 
      ""},
 };
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_move_is_checked_before_anything_stops),
-        cmocka_unit_test(a_move_drops_what_belongs_to_the_old_class),
-        cmocka_unit_test(a_move_of_pvcs_stops_their_workloads),
-        cmocka_unit_test(a_move_goes_where_the_pod_can_run),
-        cmocka_unit_test(an_undo_reuses_only_its_own_pvs),
-        cmocka_unit_test(a_moved_pvc_keeps_its_spec),
-        cmocka_unit_test(a_restore_reports_what_it_reverts_of_a_move),
-        cmocka_unit_test(the_pod_must_reach_the_new_volume),
-        cmocka_unit_test(a_move_does_not_begin_with_an_incomplete_status),
-        cmocka_unit_test(a_move_follows_its_pod_to_another_node),
-        cmocka_unit_test(an_inactive_state_pvc_is_deleted_with_its_vm),
-    };
-
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_restore_reports_volumes_from_different_stops,
-                    "status.volumes=[{},{}] "
-                    "snapshot.status.sourceIndications=[{'indication':'Rolling'}] ",
-                    describe_rolling_notice),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL) + scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_restore_reports_volumes_from_different_stops,
+           "status.volumes=[{},{}] "
+           "snapshot.status.sourceIndications=[{'indication':'Rolling'}] ",
+           describe_rolling_notice);

@@ -4,6 +4,7 @@
 
 #include "base/text/text_list.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 #define OPTIONAL  "r.spec.undo.policy=IfPossible "
 #define EMPTY     "undo.status.volumes=[] "
@@ -34,7 +35,7 @@ static void describe_undo(struct scene *s)
     scene_add(s, true, "%s", seen.observed.undo.name);
 }
 
-static void a_snapshot_is_wanted_whenever_something_changes(void **state)
+TEST(a_snapshot_is_wanted_whenever_something_changes)
 {
     static const struct scene_case rows[] = {
         {"the default policy", "", "wanted required exists ready r-undo-r"},
@@ -62,7 +63,6 @@ static void a_snapshot_is_wanted_whenever_something_changes(void **state)
         {"a snapshot of release 0.4.0", UNDO_READY OF_0_4_0, "-ready +outdated"},
     };
 
-    (void)state;
     scene_check_differences(RESTORE UNDO, rows, DC_LEN(rows), describe_undo);
 }
 
@@ -74,7 +74,7 @@ static void describe_problem(struct scene *s)
     scene_add(s, true, "%s", seen.observed.undo.problem);
 }
 
-static void an_unusable_snapshot_is_reported(void **state)
+TEST(an_unusable_snapshot_is_reported)
 {
     static const struct scene_case rows[] = {
         {"a usable snapshot", "", ""},
@@ -90,7 +90,6 @@ static void an_unusable_snapshot_is_reported(void **state)
         {"it was skipped", "r.status.undo={'phase':'Skipped','message':'why'}", "why"},
     };
 
-    (void)state;
     scene_check(RESTORE UNDO, rows, DC_LEN(rows), describe_problem);
 }
 
@@ -117,7 +116,7 @@ static void describe_plan(struct scene *s)
 
 #define DROPS " delete:undo even-if-changed"
 
-static void the_replacement_waits_for_the_snapshot(void **state)
+TEST(the_replacement_waits_for_the_snapshot)
 {
     static const struct scene_case rows[] = {
         {"it is ready", "", "replaces Ready"},
@@ -140,7 +139,6 @@ static void the_replacement_waits_for_the_snapshot(void **state)
          "r.status.phase=Failed r.status.undo.phase=Ready " REPLACING, "fails replaces Ready"},
     };
 
-    (void)state;
     scene_check(RESTORE UNDO "db.apiVersion=apps/v1 ", rows, DC_LEN(rows), describe_plan);
 }
 
@@ -168,7 +166,7 @@ static void describe_source(struct scene *s)
     assert_true(dc_json_bool(status, "readyToUse"));
 }
 
-static void the_snapshot_includes_every_changed_pvc(void **state)
+TEST(the_snapshot_includes_every_changed_pvc)
 {
     static const struct scene_case rows[] = {
         {"an unrelated PVC is left out", OTHER_PVC, "StatefulSet ttl=9 data:old definition"},
@@ -192,7 +190,6 @@ static void the_snapshot_includes_every_changed_pvc(void **state)
          "StatefulSet ttl=0 data:old definition"},
     };
 
-    (void)state;
     scene_check(RESTORE UNDO "db.apiVersion=apps/v1 ", rows, DC_LEN(rows), describe_source);
 }
 
@@ -217,9 +214,8 @@ static void build_without_memory(struct scene *s)
     }
 }
 
-static void a_failed_allocation_omits_no_pvc(void **state)
+TEST(a_failed_allocation_omits_no_pvc)
 {
-    (void)state;
     json_set_alloc_funcs(malloc, free);
     scene_check(RESTORE UNDO,
                 (struct scene_case[]){{"only a PVC", "db=null", ""},
@@ -227,17 +223,4 @@ static void a_failed_allocation_omits_no_pvc(void **state)
                                       {"a workload with an instance type",
                                        "db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
                 3, build_without_memory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_snapshot_is_wanted_whenever_something_changes),
-        cmocka_unit_test(an_unusable_snapshot_is_reported),
-        cmocka_unit_test(the_replacement_waits_for_the_snapshot),
-        cmocka_unit_test(the_snapshot_includes_every_changed_pvc),
-        cmocka_unit_test(a_failed_allocation_omits_no_pvc),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

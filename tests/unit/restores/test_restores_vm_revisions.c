@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_vm_revisions.c - the instance type of a virtual machine, from its snapshot to the restored machine. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "restores/objects.h"
 #include "workloads/workload.h"
 
@@ -45,13 +39,12 @@ static const char *find_wanted(const json_t *restore)
     return dc_json_text_or_empty(restore, "status.workload.spec.instancetype.revisionName");
 }
 
-static void missing_controller_revisions_are_recreated(void **state)
+TEST(missing_controller_revisions_are_recreated)
 {
     dc_autojson json_t *machine = make_machine("first"), *changed = make_machine("second");
     dc_autojson json_t *snapshot = take_snapshot(machine, TYPE);
     const json_t *const targets[] = {NULL, changed};
 
-    (void)state;
     assert_null(dc_json_at(snapshot, "status.sourceIndications"));
     for (size_t i = 0; i < 2; i++) {
         dc_autojson json_t *restore = begin_restore(snapshot, machine, targets[i]);
@@ -75,13 +68,12 @@ static void missing_controller_revisions_are_recreated(void **state)
     }
 }
 
-static void revisions_that_the_vm_already_uses_are_kept(void **state)
+TEST(revisions_that_the_vm_already_uses_are_kept)
 {
     dc_autojson json_t *machine = make_machine("first");
     dc_autojson json_t *snapshot = take_snapshot(machine, TYPE);
     dc_autojson json_t *restore = begin_restore(snapshot, machine, machine);
 
-    (void)state;
     assert_string_equal(find_wanted(restore), "");
     assert_int_equal(dc_wr_revisions_state(restore, NULL, machine), DC_WR_REVISIONS_DONE);
 }
@@ -89,11 +81,10 @@ static void revisions_that_the_vm_already_uses_are_kept(void **state)
 /*
  * The revision is missing or belongs to another VM, so the restored VM must not reference it.
  */
-static void a_missing_revision_is_reported_in_the_snapshot(void **state)
+TEST(a_missing_revision_is_reported_in_the_snapshot)
 {
     static const char *const rows[][2] = {{"", TYPE}, {"gone", TYPE}, {"first", "apps/v1"}};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         dc_autojson json_t *machine = make_machine(NULL);
 
@@ -107,15 +98,4 @@ static void a_missing_revision_is_reported_in_the_snapshot(void **state)
                                      "indication", "InstanceTypeNotIncluded"));
         assert_string_equal(find_wanted(restore), "");
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(missing_controller_revisions_are_recreated),
-        cmocka_unit_test(revisions_that_the_vm_already_uses_are_kept),
-        cmocka_unit_test(a_missing_revision_is_reported_in_the_snapshot),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

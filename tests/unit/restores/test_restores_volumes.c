@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_restores_volumes.c - which PVCs and PVs a restore replaces, deletes and keeps. */
+#include "lib/test.h"
 #include "restore_scene.h"
 
 #define UNRECORDED VOLUME "volumeName=null "
@@ -44,7 +45,7 @@ static void describe_claims(struct scene *s)
     SCENE_FLAG(s, v.copy, provisioned);
 }
 
-static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
+TEST(only_the_recorded_pvc_counts_as_the_old_one)
 {
     static const struct scene_case rows[] = {
         {"the recorded PVC", "", "old bound copy.exists"},
@@ -81,7 +82,6 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {"the Clone is missing", "clone=null", "+copy.lacks_source"},
     };
 
-    (void)state;
     scene_check_differences(RESTORE, rows, DC_LEN(rows), describe_claims);
 }
 
@@ -101,7 +101,7 @@ static void describe_new_volume(struct scene *s)
     SCENE_FLAG(s, v.volume, dropped);
 }
 
-static void a_new_pv_is_disposable_only_if_no_user_can_have_had_it(void **state)
+TEST(a_new_pv_is_disposable_only_if_no_user_can_have_had_it)
 {
     static const struct scene_case rows[] = {
         {"bound to the copy", "", "exists kept disposable"},
@@ -147,7 +147,6 @@ static void a_new_pv_is_disposable_only_if_no_user_can_have_had_it(void **state)
          NO_PV},
     };
 
-    (void)state;
     scene_check_differences(RESTORE, rows, DC_LEN(rows), describe_new_volume);
 }
 
@@ -174,7 +173,7 @@ static void describe_problem(struct scene *s)
     "name','operator':'In','values':['b']}]}] "
 #define NO_SNAPSHOT VOLUME "volumeSnapshotName=null clone=null "
 
-static void a_copy_must_come_from_the_snapshot(void **state)
+TEST(a_copy_must_come_from_the_snapshot)
 {
     static const struct scene_case rows[] = {
         {"a good copy", "", "why"},
@@ -217,11 +216,10 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {"the Import is missing", BACKUP REASON "SourceObjectNotFound", "why"},
     };
 
-    (void)state;
     scene_check(RESTORE POPULATION, rows, DC_LEN(rows), describe_problem);
 }
 
-static void a_stuck_or_disturbed_copy_fails_the_restore(void **state)
+TEST(a_stuck_or_disturbed_copy_fails_the_restore)
 {
     static const struct scene_case rows[] = {
         {"the only node is cordoned", NO_WORKER NODE("a", false) NODE("b", true) ONLY_ON_B,
@@ -286,7 +284,6 @@ static void a_stuck_or_disturbed_copy_fails_the_restore(void **state)
         {"the snapshot is being deleted", NO_SOURCE "snapshot" DELETING, TOO_LATE},
     };
 
-    (void)state;
     scene_check(RESTORE POPULATION, rows, DC_LEN(rows), describe_problem);
 }
 
@@ -325,7 +322,7 @@ static void describe_step(struct scene *s)
               steps[dc_wr_next_step(&seen.observed, (size_t)dc_json_int(s->objects, "index"))]);
 }
 
-static void nothing_is_deleted_before_the_replacement_begins(void **state)
+TEST(nothing_is_deleted_before_the_replacement_begins)
 {
     static const struct scene_case rows[] = {
         {"a complete copy", "", "copied"},
@@ -349,11 +346,10 @@ static void nothing_is_deleted_before_the_replacement_begins(void **state)
         {"the same with the policy Delete", REBOUND "new.spec." POLICY "Delete", "copied"},
     };
 
-    (void)state;
     scene_check(RESTORE, rows, DC_LEN(rows), describe_step);
 }
 
-static void an_old_pvc_is_deleted_only_when_all_data_is_safe(void **state)
+TEST(an_old_pvc_is_deleted_only_when_all_data_is_safe)
 {
     static const struct scene_case rows[] = {
         {"the copy exists", "", "delete copy"},
@@ -395,11 +391,10 @@ static void an_old_pvc_is_deleted_only_when_all_data_is_safe(void **state)
          "await PVC"},
     };
 
-    (void)state;
     scene_check(RESTORE REPLACING, rows, DC_LEN(rows), describe_step);
 }
 
-static void a_rollback_deletes_only_disposable_pvs(void **state)
+TEST(a_rollback_deletes_only_disposable_pvs)
 {
     static const struct scene_case rows[] = {
         {"the restore is deleted", "r" DELETING, "delete new"},
@@ -422,7 +417,6 @@ static void a_rollback_deletes_only_disposable_pvs(void **state)
          "done"},
     };
 
-    (void)state;
     scene_check(RESTORE, rows, DC_LEN(rows), describe_step);
 }
 
@@ -441,7 +435,7 @@ static void describe_requests(struct scene *s)
     scene_add_outcome(s);
 }
 
-static void requests_cover_only_what_the_restore_has_recorded(void **state)
+TEST(requests_cover_only_what_the_restore_has_recorded)
 {
     static const struct scene_case rows[] = {
         {"retaining the new PV", "new.spec." POLICY "Delete",
@@ -475,7 +469,6 @@ static void requests_cover_only_what_the_restore_has_recorded(void **state)
         {"an unrelated copy in a rollback", FAILED "new=null copy.metadata=null", ""},
     };
 
-    (void)state;
     scene_check(RESTORE, rows, DC_LEN(rows), describe_requests);
 }
 
@@ -495,7 +488,7 @@ static void plan_with_unknown_fact(struct scene *s)
     scene_add(s, plan.replacing || plan.action != DC_WR_NO_ACTION, "proceeds");
 }
 
-static void a_zeroed_enum_permits_nothing(void **state)
+TEST(a_zeroed_enum_permits_nothing)
 {
     static const struct scene_case rows[] = {
         {"everything is known", "", "proceeds"},
@@ -504,23 +497,5 @@ static void a_zeroed_enum_permits_nothing(void **state)
         {"unknown revisions", "unknown=revisions", ""},
     };
 
-    (void)state;
     scene_check(RESTORE, rows, DC_LEN(rows), plan_with_unknown_fact);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_recorded_pvc_counts_as_the_old_one),
-        cmocka_unit_test(a_new_pv_is_disposable_only_if_no_user_can_have_had_it),
-        cmocka_unit_test(a_copy_must_come_from_the_snapshot),
-        cmocka_unit_test(a_stuck_or_disturbed_copy_fails_the_restore),
-        cmocka_unit_test(nothing_is_deleted_before_the_replacement_begins),
-        cmocka_unit_test(an_old_pvc_is_deleted_only_when_all_data_is_safe),
-        cmocka_unit_test(a_rollback_deletes_only_disposable_pvs),
-        cmocka_unit_test(requests_cover_only_what_the_restore_has_recorded),
-        cmocka_unit_test(a_zeroed_enum_permits_nothing),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,18 +3,13 @@
  * test_exports_manifests.c - the manifests of an exported snapshot are complete, and place each
  * PVC with its pods.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/volume/claim_size.h"
 #include "exports/export/manifests.h"
+#include "lib/test.h"
 #include "unit/exports/report_fixture.h"
 
 /* Parses JSON in which ' stands for ". */
@@ -66,7 +61,7 @@ static json_t *define(const char *status, const char *name, const char *labels)
        spec ",'template':{'spec':{'domain':{'devices':{'tpm':{" \
             "'persistent':true}}},'volumes':[{'dataVolume':{'name':'data'}}]}}")
 
-static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
+TEST(pvc_without_a_starting_pod_is_populated_at_once)
 {
     static const struct {
         const char *name;
@@ -98,7 +93,6 @@ static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
         {"a VM that is started manually", VM("'runStrategy':'Manual'"), "data", "db/0"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *all = define(
             rows[i].status, rows[i].claim,
@@ -113,7 +107,7 @@ static void pvc_without_a_starting_pod_is_populated_at_once(void **state)
 }
 
 /* The revision comes before the machine, which names it and keeps its identity. */
-static void vm_follows_its_revisions_and_keeps_its_identity(void **state)
+TEST(vm_follows_its_revisions_and_keeps_its_identity)
 {
     dc_autojson json_t *all = define(
         "{'revisions':[{'of':'instancetype','name':'old','labels':{'a':'b'},'data':{'spec':{'"
@@ -125,7 +119,6 @@ static void vm_follows_its_revisions_and_keeps_its_identity(void **state)
         "'serial':'2'}},'volumes':[{'dataVolume':{'name':'data','hotpluggable':true}}]}}}}}",
         "data", "{}");
 
-    (void)state;
     assert_int_equal(json_array_size(all), 3);
     assert_string_equal(dc_json_annotation(json_array_get(all, 2), DC_ANNOTATION_NOT_EXPORTED),
                         "preference");
@@ -141,7 +134,7 @@ static void vm_follows_its_revisions_and_keeps_its_identity(void **state)
         "'volumes':[{'persistentVolumeClaim':{'claimName':'data','hotpluggable':true}}]}}}");
 }
 
-static void recovered_pod_loses_controller_and_admission_fields(void **state)
+TEST(recovered_pod_loses_controller_and_admission_fields)
 {
     dc_autojson json_t *all = define(
         "{'workload':{'kind':'Pod','metadata':{'name':'p','labels':{'app':'a','pod-template-"
@@ -150,7 +143,6 @@ static void recovered_pod_loses_controller_and_admission_fields(void **state)
         "data",
         "{'app':'a','cdi.kubevirt.io/dataImportCron':'debian','persistent-state-for':'vm'}");
 
-    (void)state;
     assert_json(dc_json_at(json_array_get(all, 0), "metadata.labels"),
                 "{'app':'a','persistent-state-for':'vm'}");
     assert_json(json_array_get(all, 1),
@@ -158,13 +150,12 @@ static void recovered_pod_loses_controller_and_admission_fields(void **state)
 }
 
 /* The volume was larger than its PVC had requested. */
-static void pvc_request_is_raised_to_fit_the_disk(void **state)
+TEST(pvc_request_is_raised_to_fit_the_disk)
 {
     dc_autojson json_t *all = define("{}", "data", "{}");
     dc_autojson json_t *pod = load("{'kind':'Pod','spec':{'resources':{'requests':{}}}}");
     json_t *claim = json_array_get(all, 0);
 
-    (void)state;
     assert_true(dc_claim_fit_disk(claim, DC_GIB));
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1Gi");
     assert_true(dc_claim_fit_disk(claim, 3 * DC_GIB));
@@ -191,7 +182,7 @@ static void write_status(json_t *export, const struct dc_ex_memory *m, const jso
     (void)report_push(export, NULL, &volume, 1, 0);
 }
 
-static void manifests_list_what_was_left_out(void **state)
+TEST(manifests_list_what_was_left_out)
 {
     const struct dc_ex_memory m = {.tree = true,
                                    .transfer.done_s = 1,
@@ -201,7 +192,6 @@ static void manifests_list_what_was_left_out(void **state)
     dc_autojson json_t *export = load(STORES);
     struct dc_err err = {0};
 
-    (void)state;
     write_status(export, &m, NULL);
     write_status(export, &forgotten, NULL); /* by the next controller */
     assert_json(dc_json_at(export, "status.contents"),
@@ -229,14 +219,13 @@ static void manifests_list_what_was_left_out(void **state)
  * An older agent may have exported only disk.img of a file system. A block device is complete
  * with every agent.
  */
-static void older_agent_makes_omissions_unknown(void **state)
+TEST(older_agent_makes_omissions_unknown)
 {
     const struct dc_ex_memory m = {.size = 4096, .transfer.done_s = 1, .digest = "sha256:01"};
     dc_autojson json_t *files = load(STORES), *disk = load(STORES);
     dc_autojson json_t *block = load("{'spec':{'volumeMode':'Block'}}");
     struct dc_err err = {0};
 
-    (void)state;
     write_status(disk, &m, block);
     assert_json(dc_json_at(disk, "status.contents"),
                 "[{'name':'data','contentType':'kubevirt','exact':{'compression':'zstd','size':"
@@ -247,18 +236,4 @@ static void older_agent_makes_omissions_unknown(void **state)
     assert_non_null(
         strstr(text, "# Left out of data: not known: the node agent is an older version"));
     assert_non_null(strstr(text, "compression: zstd\n"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pvc_without_a_starting_pod_is_populated_at_once),
-        cmocka_unit_test(vm_follows_its_revisions_and_keeps_its_identity),
-        cmocka_unit_test(recovered_pod_loses_controller_and_admission_fields),
-        cmocka_unit_test(pvc_request_is_raised_to_fit_the_disk),
-        cmocka_unit_test(manifests_list_what_was_left_out),
-        cmocka_unit_test(older_agent_makes_omissions_unknown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_error_details.c - google.rpc.Status as it travels, and bytes that are none. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "proto/status.pb-c.h"
 #include "rpc/rpc_priv.h"
 
@@ -28,11 +23,10 @@ static bool read_bytes(const void *bytes, size_t len, struct dc_rpc_details *ret
     return found;
 }
 
-static void details_survive_packing(void **state)
+TEST(details_survive_packing)
 {
     struct dc_rpc_details d = {0};
 
-    (void)state;
     grpc_slice slice = pack_text("no \xc3\xa4", "Fenced");
     assert_true(dc_rpc_details_read(&slice, &d));
     assert_string_equal(d.reason, "Fenced");
@@ -52,7 +46,7 @@ static void details_survive_packing(void **state)
  * Messages are truncated at a byte, and a Go peer would reject the whole status for half a
  * character.
  */
-static void truncated_text_stays_valid_utf8(void **state)
+TEST(truncated_text_stays_valid_utf8)
 {
     static const struct {
         const char *text, *want;
@@ -66,7 +60,6 @@ static void truncated_text_stays_valid_utf8(void **state)
         {"", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         grpc_slice slice = pack_text(cases[i].text, "x");
         Google__Rpc__Status *status = google__rpc__status__unpack(
@@ -80,7 +73,7 @@ static void truncated_text_stays_valid_utf8(void **state)
 }
 
 /* Of other servers: the first ErrorInfo counts, others' domains are not ours. */
-static void first_error_info_of_another_server_is_used(void **state)
+TEST(first_error_info_of_another_server_is_used)
 {
 #define ANY_HELP "\x1a\x0f\x0a\x0bx/q.rpc.Help\x12\x00"
 #define INFO   \
@@ -117,7 +110,6 @@ static void first_error_info_of_another_server_is_used(void **state)
         CASE("\x12\x01\xff", false, ""), /* no UTF-8 */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct dc_rpc_details d = {.ours = true};
 
@@ -127,12 +119,11 @@ static void first_error_info_of_another_server_is_used(void **state)
     }
 }
 
-static void overlong_reason_is_dropped(void **state)
+TEST(overlong_reason_is_dropped)
 {
     char text[200];
     struct dc_rpc_details d = {.reason = "old"};
 
-    (void)state;
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
     for (size_t len = 62; len < 66; len++) {
@@ -145,12 +136,11 @@ static void overlong_reason_is_dropped(void **state)
     }
 }
 
-static void a_failed_call_has_the_fields_of_its_error(void **state)
+TEST(a_failed_call_has_the_fields_of_its_error)
 {
     struct dc_err sent = {0}, got = {0};
     struct dc_rpc_status status;
 
-    (void)state;
     (void)dc_fail_http(&sent, DC_DENIED, 403, "no");
     (void)dc_err_set_checksum_differs(&sent);
     (void)dc_err_set_remedy(&sent, DC_REMEDY_RETRY);
@@ -166,16 +156,4 @@ static void a_failed_call_has_the_fields_of_its_error(void **state)
     assert_true(dc_err_checksum_differs(&got));
     assert_int_equal(dc_err_remedy(&got), DC_REMEDY_RETRY);
     grpc_slice_unref(trailing.value);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(details_survive_packing),
-        cmocka_unit_test(truncated_text_stays_valid_utf8),
-        cmocka_unit_test(first_error_info_of_another_server_is_used),
-        cmocka_unit_test(overlong_reason_is_dropped),
-        cmocka_unit_test(a_failed_call_has_the_fields_of_its_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

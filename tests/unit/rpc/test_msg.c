@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/rpc/test_msg.c - messages on the heap, and one layout for every map. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 #include "rpc/msg.h"
 
-static void all_map_entries_share_one_layout(void **state)
+TEST(all_map_entries_share_one_layout)
 {
-    (void)state;
     assert_int_equal(offsetof(Csi__V1__Topology__SegmentsEntry, key),
                      offsetof(struct dc_msg_entry, key));
     assert_int_equal(offsetof(Csi__V1__Topology__SegmentsEntry, value),
@@ -24,13 +17,12 @@ static void all_map_entries_share_one_layout(void **state)
                      sizeof(struct dc_msg_entry));
 }
 
-static void map_entries_survive_copying(void **state)
+TEST(map_entries_survive_copying)
 {
     static const struct dc_kv pairs[] = {{"key", "first"}, {"empty", ""}, {"key", "last"}};
     Csi__V1__Topology *t = dc_msg_new(&csi__v1__topology__descriptor), *copy;
     struct dc_err err = {0};
 
-    (void)state;
     assert_non_null(t);
     assert_int_equal(dc_msg_map(&csi__v1__topology__segments_entry__descriptor,
                                 (struct dc_kvs){pairs, DC_LEN(pairs)}, &t->n_segments,
@@ -47,7 +39,7 @@ static void map_entries_survive_copying(void **state)
     protobuf_c_message_free_unpacked(&copy->base, NULL);
 }
 
-static void strings_and_string_lists_are_set(void **state)
+TEST(strings_and_string_lists_are_set)
 {
     static const char *const items[] = {"a", ""};
     Csi__V1__VolumeCapability__MountVolume *m =
@@ -55,7 +47,6 @@ static void strings_and_string_lists_are_set(void **state)
     struct dc_err err = {0};
     const char *shared;
 
-    (void)state;
     assert_non_null(m);
     shared = m->fs_type;
     assert_int_equal(dc_msg_text(&m->fs_type, "", &err), 0);
@@ -68,14 +59,4 @@ static void strings_and_string_lists_are_set(void **state)
     assert_string_equal(m->mount_flags[0], "a");
     assert_string_equal(m->mount_flags[1], "");
     protobuf_c_message_free_unpacked(&m->base, NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_map_entries_share_one_layout),
-        cmocka_unit_test(map_entries_survive_copying),
-        cmocka_unit_test(strings_and_string_lists_are_set),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

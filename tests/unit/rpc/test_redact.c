@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_redact.c - what a logged message shows, and that every secret field is known. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "google/protobuf/descriptor.pb-c.h"
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/redact.h"
@@ -29,14 +24,13 @@ static char *text_of(const ProtobufCMessage *msg)
     return dc_buf_steal(&out);
 }
 
-static void csi_secrets_are_hidden(void **state)
+TEST(csi_secrets_are_hidden)
 {
     Csi__V1__NodeStageVolumeRequest req = CSI__V1__NODE_STAGE_VOLUME_REQUEST__INIT;
     Csi__V1__NodeStageVolumeRequest__SecretsEntry secret =
         CSI__V1__NODE_STAGE_VOLUME_REQUEST__SECRETS_ENTRY__INIT;
     Csi__V1__NodeStageVolumeRequest__SecretsEntry *secrets[] = {&secret};
 
-    (void)state;
     req.volume_id = (char *)(uintptr_t) "vol \"1\"\n\302\233";
     secret.key = (char *)(uintptr_t) "user-key";
     secret.value = (char *)(uintptr_t) "hunter2";
@@ -47,11 +41,10 @@ static void csi_secrets_are_hidden(void **state)
     free(text);
 }
 
-static void export_tokens_are_hidden(void **state)
+TEST(export_tokens_are_hidden)
 {
     Decant__V1alpha1__ReadExportRequest req = DECANT__V1ALPHA1__READ_EXPORT_REQUEST__INIT;
 
-    (void)state;
     req.fill_id = (char *)(uintptr_t) "export-1";
     req.token = (char *)(uintptr_t) "hunter2";
     char *text = text_of(&req.base);
@@ -59,7 +52,7 @@ static void export_tokens_are_hidden(void **state)
     free(text);
 }
 
-static void url_credentials_and_queries_are_hidden(void **state)
+TEST(url_credentials_and_queries_are_hidden)
 {
     static const struct {
         const char *url, *shown;
@@ -70,7 +63,6 @@ static void url_credentials_and_queries_are_hidden(void **state)
         {"h?token", "\"\"\"h\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
         char *headers[] = {(char *)(uintptr_t) "Authorization: Bearer abc"};
@@ -88,23 +80,21 @@ static void url_credentials_and_queries_are_hidden(void **state)
     }
 }
 
-static void hides_query_of_one_time_link(void **state)
+TEST(hides_query_of_one_time_link)
 {
     Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
 
-    (void)state;
     http.single_request_url = (char *)(uintptr_t) "https://h/p?sig=abc";
     char *text = text_of(&http.base);
     assert_null(strstr(text, "abc"));
     free(text);
 }
 
-static void long_values_are_truncated(void **state)
+TEST(long_values_are_truncated)
 {
     Csi__V1__GetPluginInfoResponse info = CSI__V1__GET_PLUGIN_INFO_RESPONSE__INIT;
     char name[1000];
 
-    (void)state;
     memset(name, 'x', sizeof name - 1);
     name[sizeof name - 1] = '\0';
     info.name = name;
@@ -149,12 +139,11 @@ static unsigned count_hidden(const Google__Protobuf__DescriptorProto *msg, bool 
     return found;
 }
 
-static void every_marked_field_is_known(void **state)
+TEST(every_marked_field_is_known)
 {
     Google__Protobuf__FileDescriptorSet *set = descriptors();
     unsigned found = 0;
 
-    (void)state;
     assert_non_null(set);
     for (size_t i = 0; i < set->n_file; i++)
         for (size_t m = 0; m < set->file[i]->n_message_type; m++)
@@ -162,17 +151,4 @@ static void every_marked_field_is_known(void **state)
                                   strcmp(set->file[i]->package, "csi.v1") == 0);
     assert_int_equal(found, 17 + 15); /* of csi.v1 without SnapshotMetadata, and our own */
     google__protobuf__file_descriptor_set__free_unpacked(set, NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(csi_secrets_are_hidden),
-        cmocka_unit_test(export_tokens_are_hidden),
-        cmocka_unit_test(url_credentials_and_queries_are_hidden),
-        cmocka_unit_test(hides_query_of_one_time_link),
-        cmocka_unit_test(long_values_are_truncated),
-        cmocka_unit_test(every_marked_field_is_known),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc.c - server and client over a unix socket. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +8,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/time/clock.h"
 #include "decant/err.h"
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"
@@ -39,13 +34,12 @@ static void must_start(struct rpc_fixture *f, unsigned workers, unsigned queue)
         fail_msg("%s", err.msg);
 }
 
-static void calls_succeed_over_a_private_socket(void **state)
+TEST(calls_succeed_over_a_private_socket)
 {
     struct rpc_fixture f;
     struct dc_err err = {0};
     struct stat st;
 
-    (void)state;
     must_start(&f, 2, 2);
     struct dc_rpc_client *client = client_of(&f);
     for (int i = 0; i < 20; i++)
@@ -56,7 +50,7 @@ static void calls_succeed_over_a_private_socket(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void error_kind_message_and_reason_reach_the_client(void **state)
+TEST(error_kind_message_and_reason_reach_the_client)
 {
     static const struct {
         enum dc_err_kind sent;
@@ -78,7 +72,6 @@ static void error_kind_message_and_reason_reach_the_client(void **state)
     };
     struct rpc_fixture f;
 
-    (void)state;
     must_start(&f, 1, 2);
     struct dc_rpc_client *client = client_of(&f);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -105,12 +98,11 @@ static void error_kind_message_and_reason_reach_the_client(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void every_streamed_message_arrives(void **state)
+TEST(every_streamed_message_arrives)
 {
     struct rpc_fixture f;
     struct outcome o = {0};
 
-    (void)state;
     must_start(&f, 1, 2);
     f.messages = 500;
     struct dc_rpc_client *client = client_of(&f);
@@ -125,12 +117,11 @@ static void every_streamed_message_arrives(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void cancellation_reaches_the_handlers(void **state)
+TEST(cancellation_reaches_the_handlers)
 {
     struct rpc_fixture f;
     struct outcome stream = {0}, unary = {0};
 
-    (void)state;
     must_start(&f, 2, 2);
     f.messages = -1;
     struct dc_rpc_client *client = client_of(&f);
@@ -150,12 +141,11 @@ static void cancellation_reaches_the_handlers(void **state)
 }
 
 /* Freeing the client ends its calls: done() first, and the server's handlers notice. */
-static void freeing_the_client_ends_its_calls(void **state)
+TEST(freeing_the_client_ends_its_calls)
 {
     struct rpc_fixture f;
     struct outcome o = {0};
 
-    (void)state;
     must_start(&f, 1, 2);
     f.messages = -1;
     struct dc_rpc_client *client = client_of(&f);
@@ -169,13 +159,12 @@ static void freeing_the_client_ends_its_calls(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void deadline_ends_both_sides(void **state)
+TEST(deadline_ends_both_sides)
 {
     struct rpc_fixture f;
     struct dc_err err = {0};
     struct outcome o = {0};
 
-    (void)state;
     must_start(&f, 2, 2);
     struct dc_rpc_client *client = client_of(&f);
     assert_int_equal(call_info(client, &err), 0); /* the connection stands */
@@ -191,12 +180,11 @@ static void deadline_ends_both_sides(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void missing_server_is_unavailable(void **state)
+TEST(missing_server_is_unavailable)
 {
     struct rpc_fixture f = {.endpoint = "unix:///tmp/decant-nobody-here.sock"};
     struct dc_err err = {0};
 
-    (void)state;
     struct dc_rpc_client *client = client_of(&f);
     assert_int_equal(call_info(client, &err), -1);
     assert_int_equal(err.kind, DC_UNAVAILABLE);
@@ -204,13 +192,12 @@ static void missing_server_is_unavailable(void **state)
 }
 
 /* The server has one handler and a queue of one, so the third call is refused. */
-static void call_beyond_the_queue_is_refused(void **state)
+TEST(call_beyond_the_queue_is_refused)
 {
     struct rpc_fixture f;
     struct outcome first = {0}, second = {0};
     struct dc_err err = {0};
 
-    (void)state;
     must_start(&f, 1, 1);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *a = async_probe(client, 0, &first);
@@ -232,7 +219,7 @@ static void call_beyond_the_queue_is_refused(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void unknown_method_is_unsupported(void **state)
+TEST(unknown_method_is_unsupported)
 {
     struct rpc_fixture f;
     Csi__V1__NodeGetInfoRequest info = CSI__V1__NODE_GET_INFO_REQUEST__INIT;
@@ -248,7 +235,6 @@ static void unknown_method_is_unsupported(void **state)
         {&csi__v1__identity__descriptor, "NoSuchMethod", &caps.base, 12},
     };
 
-    (void)state;
     must_start(&f, 1, 2);
     struct dc_rpc_client *client = client_of(&f);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -277,14 +263,13 @@ static int send_driver(struct dc_rpc_client *client, ProtobufCMessage *req, stru
 /*
  * Our client refuses to send what our server would reject, so each side is tested separately.
  */
-static void client_refuses_to_send_an_invalid_request(void **state)
+TEST(client_refuses_to_send_an_invalid_request)
 {
     Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
     struct rpc_fixture f;
     struct dc_err bad = {0}, big = {0};
     char *large = calloc(1, DC_RPC_MAX_MESSAGE + 1);
 
-    (void)state;
     assert_non_null(large);
     memset(large, 'x', DC_RPC_MAX_MESSAGE);
     must_start(&f, 1, 2);
@@ -302,14 +287,13 @@ static void client_refuses_to_send_an_invalid_request(void **state)
 }
 
 /* A reply with bad text fails the call on the server, with the field's name. */
-static void server_refuses_to_send_an_invalid_reply(void **state)
+TEST(server_refuses_to_send_an_invalid_reply)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     struct rpc_fixture f;
     struct dc_err err = {0};
     ProtobufCMessage *reply;
 
-    (void)state;
     must_start(&f, 1, 2);
     struct dc_rpc_client *client = client_of(&f);
     assert_int_equal(dc_rpc_call(client, &decant__v1alpha1__fills__descriptor, "ProbeSource",
@@ -320,12 +304,11 @@ static void server_refuses_to_send_an_invalid_reply(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void stop_lets_calls_finish(void **state)
+TEST(stop_lets_calls_finish)
 {
     struct rpc_fixture f;
     struct outcome o = {0};
 
-    (void)state;
     must_start(&f, 1, 2);
     f.messages = 2000;
     struct dc_rpc_client *client = client_of(&f);
@@ -340,14 +323,13 @@ static void stop_lets_calls_finish(void **state)
 }
 
 /* Neither a client that calls nothing now nor one that never said a word holds up the end. */
-static void stop_does_not_wait_for_idle_clients(void **state)
+TEST(stop_does_not_wait_for_idle_clients)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX};
     struct rpc_fixture f;
     struct outcome o = {0};
     struct dc_err err = {0};
 
-    (void)state;
     must_start(&f, 1, 2);
     struct dc_rpc_client *blocking = client_of(&f), *watching = client_of(&f);
     assert_int_equal(call_info(blocking, &err), 0);
@@ -367,13 +349,12 @@ static void stop_does_not_wait_for_idle_clients(void **state)
     dc_rpc_client_free(watching);
 }
 
-static void stop_cancels_calls_after_its_timeout(void **state)
+TEST(stop_cancels_calls_after_its_timeout)
 {
     struct rpc_fixture f;
     struct outcome run = {0}, wait = {0};
     uint64_t begin = dc_clock_ns();
 
-    (void)state;
     must_start(&f, 1, 1);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *a = async_probe(client, 0, &run);
@@ -406,21 +387,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(calls_succeed_over_a_private_socket),
-        cmocka_unit_test(error_kind_message_and_reason_reach_the_client),
-        cmocka_unit_test(every_streamed_message_arrives),
-        cmocka_unit_test(cancellation_reaches_the_handlers),
-        cmocka_unit_test(freeing_the_client_ends_its_calls),
-        cmocka_unit_test(deadline_ends_both_sides),
-        cmocka_unit_test(missing_server_is_unavailable),
-        cmocka_unit_test(call_beyond_the_queue_is_refused),
-        cmocka_unit_test(unknown_method_is_unsupported),
-        cmocka_unit_test(client_refuses_to_send_an_invalid_request),
-        cmocka_unit_test(server_refuses_to_send_an_invalid_reply),
-        cmocka_unit_test(stop_lets_calls_finish),
-        cmocka_unit_test(stop_does_not_wait_for_idle_clients),
-        cmocka_unit_test(stop_cancels_calls_after_its_timeout),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_bulk.c - zero-copy fields, in any fragmentation and field order. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice_buffer.h>
-#include <cmocka.h>
 
+#include "lib/test.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"
 #include "rpc/rpc_priv.h"
@@ -54,14 +50,13 @@ static grpc_slice wire_of(const Decant__V1alpha1__PutUploadRequest *req, const v
     return flat;
 }
 
-static void bulk_data_survives_any_fragmentation(void **state)
+TEST(bulk_data_survives_any_fragmentation)
 {
     static const size_t lens[] = {1, 40, 9000, 300000}, pieces[] = {1, 7, 4096, 1 << 20};
     static uint8_t data[300000];
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
     char upload[] = "shop/disk";
 
-    (void)state;
     for (size_t i = 0; i < sizeof data; i++)
         data[i] = (uint8_t)(i * 7 + i / 251);
     req.upload = upload;
@@ -104,7 +99,7 @@ static void bulk_data_survives_any_fragmentation(void **state)
 /*
  * The field is in the middle, as protobuf's writers put it, absent, or where it must be copied.
  */
-static void bulk_field_may_be_anywhere_or_absent(void **state)
+TEST(bulk_field_may_be_anywhere_or_absent)
 {
     static char behind[600];
     const struct {
@@ -142,7 +137,6 @@ static void bulk_field_may_be_anywhere_or_absent(void **state)
         {"much behind it", behind, sizeof behind, 0, 2, NULL},
     };
 
-    (void)state;
     memcpy(behind, "\x32\x02zz\x0a\xd1\x04", 7); /* upload: 593 bytes */
     memset(behind + 7, 'u', sizeof behind - 7);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -166,7 +160,7 @@ static void bulk_field_may_be_anywhere_or_absent(void **state)
     }
 }
 
-static void unsendable_message_releases_its_data(void **state)
+TEST(unsendable_message_releases_its_data)
 {
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
     static uint8_t large[DC_RPC_MAX_MESSAGE];
@@ -176,7 +170,6 @@ static void unsendable_message_releases_its_data(void **state)
     grpc_byte_buffer *bytes;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_rpc_pack_bulk(&req.base, &bulk, &bytes, &err), -1);
     assert_non_null(strstr(err.msg, "exceeds the limit"));
     assert_int_equal(released, 1);
@@ -190,14 +183,8 @@ static void unsendable_message_releases_its_data(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bulk_data_survives_any_fragmentation),
-        cmocka_unit_test(bulk_field_may_be_anywhere_or_absent),
-        cmocka_unit_test(unsendable_message_releases_its_data),
-    };
-
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

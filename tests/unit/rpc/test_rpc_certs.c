@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_certs.c - wrong certificates, and the errors that a caller gets. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 #include "rpc_fixture.h"
 
 static const struct cert node = {"decant-node", "decant-node", -100, 3600, "serverAuth"};
@@ -82,7 +77,7 @@ static void call_refused(const char *endpoint, const char *dir, const char *name
     }
 }
 
-static void each_certificate_problem_is_explained(void **state)
+TEST(each_certificate_problem_is_explained)
 {
     const struct ends *e = *state;
     struct cert old_node = node, old = controller, early = controller, other = controller;
@@ -140,7 +135,7 @@ static void each_certificate_problem_is_explained(void **state)
 }
 
 /* There is no such explanation if the server is not running. */
-static void asynchronous_calls_explain_certificate_problems(void **state)
+TEST(asynchronous_calls_explain_certificate_problems)
 {
     const struct ends *e = *state;
     const struct dc_rpc_tls tls = {.dir = e->client, .peer_name = "other-node"};
@@ -173,7 +168,7 @@ static void asynchronous_calls_explain_certificate_problems(void **state)
  * First both CAs are trusted, then the certificates change, and then the old CA is removed. A
  * peer that still uses it gets an explanation.
  */
-static void ca_rotates_without_an_outage(void **state)
+TEST(ca_rotates_without_an_outage)
 {
     const struct ends *e = *state;
     const struct dc_rpc_tls tls = {.dir = e->client, .peer_name = "decant-node"};
@@ -214,7 +209,7 @@ static void ca_rotates_without_an_outage(void **state)
  * A server keeps its certificates while its files are invalid, and reloads them once they are
  * fixed.
  */
-static void server_outlives_bad_files(void **state)
+TEST(server_outlives_bad_files)
 {
     const struct ends *e = *state;
     struct rpc_fixture f;
@@ -242,11 +237,5 @@ static void server_outlives_bad_files(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_certificate_problem_is_explained),
-        cmocka_unit_test(asynchronous_calls_explain_certificate_problems),
-        cmocka_unit_test(ca_rotates_without_an_outage),
-        cmocka_unit_test(server_outlives_bad_files),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_example.c - holds the example of deploy/docs/contributing/rpc.md, and runs it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* example: begin */
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 #include "rpc/rpc.h"
 
@@ -68,7 +63,7 @@ static char *slurp(const char *path)
     return text;
 }
 
-static void example_server_answers_its_client(void **state)
+TEST(example_server_answers_its_client)
 {
     const char *endpoint = "unix:///tmp/decant-example.sock";
     char name[] = "example";
@@ -76,7 +71,6 @@ static void example_server_answers_its_client(void **state)
     struct dc_rpc_server *server;
     struct dc_err err = {0};
 
-    (void)state;
     dc_rpc_init();
     assert_int_equal(serve(endpoint, &service, &server, &err), 0);
     assert_int_equal(ask(endpoint, &err), 0);
@@ -85,14 +79,13 @@ static void example_server_answers_its_client(void **state)
     remove("/tmp/decant-example.sock.lock");
 }
 
-static void manual_shows_the_example_verbatim(void **state)
+TEST(manual_shows_the_example_verbatim)
 {
     char *source = slurp(DECANT_SOURCE_DIR "/tests/unit/rpc/test_rpc_example.c");
     char *page = slurp(DECANT_SOURCE_DIR "/deploy/docs/contributing/rpc.md");
     char *begin = strstr(source, "/* example: begin */\n");
     char *end = strstr(source, "/* example: end */\n");
 
-    (void)state;
     assert_non_null(begin);
     assert_non_null(end);
     if (!begin || !end)
@@ -102,13 +95,4 @@ static void manual_shows_the_example_verbatim(void **state)
     assert_non_null(strstr(page, begin));
     free(source);
     free(page);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(example_server_answers_its_client),
-        cmocka_unit_test(manual_shows_the_example_verbatim),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

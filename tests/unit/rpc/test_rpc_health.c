@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_health.c - grpc.health.v1 as a client sees it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
 #include <grpc/grpc.h>
 #include <pthread.h>
 #include <sched.h>
-#include <cmocka.h>
 
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "proto/health.pb-c.h"
 #include "rpc_fixture.h"
 
@@ -97,11 +93,40 @@ static struct dc_rpc_async *watch(struct dc_rpc_client *client, const char *serv
     return call;
 }
 
-static void check_reports_the_status_of_each_service(void **state)
+/*
+ * gRPC guarantees no order of events, so this delays one of the server's until after all
+ * others.
+ */
+static struct {
+    grpc_completion_queue *_Atomic cq; /* the queue of the first caller, which is the server */
+    _Atomic bool next;                 /* hold the next one back               */
+    grpc_event event;                  /* GRPC_QUEUE_TIMEOUT: none             */
+} held = {.event.type = GRPC_QUEUE_TIMEOUT};
+
+/* The call ends cleanly even if its message completes last. */
+TEST(ends_after_a_late_event)
+{
+    struct rpc_fixture f;
+    struct seen s = {0};
+
+    held.cq = NULL;
+    must_start(&f, true);
+    while (!held.cq)
+        sched_yield();
+    struct dc_rpc_client *client = client_of(&f);
+    struct dc_rpc_async *w = watch(client, "", &s);
+    assert_true(wait_for(&s.n, 1));
+    held.next = true;
+    fixture_stop(&f, 1000);
+    assert_true(wait_for(&s.done, 1));
+    dc_rpc_async_free(w);
+    dc_rpc_client_free(client);
+}
+
+TEST(check_reports_the_status_of_each_service)
 {
     struct rpc_fixture f;
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     assert_int_equal(check(client, ""), SERVING);
@@ -124,11 +149,10 @@ static void check_reports_the_status_of_each_service(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void health_service_can_be_disabled(void **state)
+TEST(health_service_can_be_disabled)
 {
     struct rpc_fixture f;
 
-    (void)state;
     must_start(&f, false);
     dc_rpc_health_set(f.server, NULL, false); /* does nothing */
     struct dc_rpc_client *client = client_of(&f);
@@ -138,13 +162,12 @@ static void health_service_can_be_disabled(void **state)
 }
 
 /* A server whose one worker and one place to wait are taken is as healthy as before. */
-static void check_works_while_all_workers_are_busy(void **state)
+TEST(check_works_while_all_workers_are_busy)
 {
     struct rpc_fixture f;
     struct outcome a = {0}, b = {0};
     struct dc_err err = {0};
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *first = async_probe(client, 0, &a);
@@ -161,12 +184,11 @@ static void check_works_while_all_workers_are_busy(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void watch_reports_status_changes(void **state)
+TEST(watch_reports_status_changes)
 {
     struct rpc_fixture f;
     struct seen one = {0}, all = {0}, none = {0};
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *calls[] = {watch(client, identity, &one), watch(client, "", &all),
@@ -193,12 +215,11 @@ static void watch_reports_status_changes(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void watch_ends_with_the_latest_status(void **state)
+TEST(watch_ends_with_the_latest_status)
 {
     struct rpc_fixture f;
     struct seen s = {0};
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *call = watch(client, identity, &s);
@@ -222,7 +243,7 @@ static void *stop(void *fixture)
     return NULL;
 }
 
-static void stopping_server_ends_its_watches(void **state)
+TEST(stopping_server_ends_its_watches)
 {
     struct rpc_fixture f;
     struct outcome busy = {0};
@@ -230,7 +251,6 @@ static void stopping_server_ends_its_watches(void **state)
     struct dc_err err = {0};
     pthread_t thread;
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *call = async_probe(client, 0, &busy);
@@ -254,12 +274,11 @@ static void stopping_server_ends_its_watches(void **state)
     dc_rpc_client_free(client);
 }
 
-static void idle_watch_does_not_hold_up_the_end(void **state)
+TEST(idle_watch_does_not_hold_up_the_end)
 {
     struct rpc_fixture f;
     struct seen s = {0};
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     struct dc_rpc_async *w = watch(client, "", &s);
@@ -274,14 +293,13 @@ static void idle_watch_does_not_hold_up_the_end(void **state)
     dc_rpc_client_free(client);
 }
 
-static void number_of_watches_is_limited(void **state)
+TEST(number_of_watches_is_limited)
 {
     enum { MAX = 64 };
     struct rpc_fixture f;
     static struct seen s[MAX + 2];
     struct dc_rpc_async *calls[MAX + 2];
 
-    (void)state;
     must_start(&f, true);
     struct dc_rpc_client *client = client_of(&f);
     for (int i = 0; i < MAX; i++) {
@@ -309,16 +327,6 @@ static void number_of_watches_is_limited(void **state)
         dc_rpc_async_free(calls[i]);
     fixture_stop(&f, 1000);
 }
-
-/*
- * gRPC guarantees no order of events, so this delays one of the server's until after all
- * others.
- */
-static struct {
-    grpc_completion_queue *_Atomic cq; /* the queue of the first caller, which is the server */
-    _Atomic bool next;                 /* hold the next one back               */
-    grpc_event event;                  /* GRPC_QUEUE_TIMEOUT: none             */
-} held = {.event.type = GRPC_QUEUE_TIMEOUT};
 
 grpc_event __real_grpc_completion_queue_next(grpc_completion_queue *cq, gpr_timespec deadline,
                                              void *reserved);
@@ -348,27 +356,6 @@ grpc_event __wrap_grpc_completion_queue_next(grpc_completion_queue *cq, gpr_time
     return event;
 }
 
-/* The call ends cleanly even if its message completes last. */
-static void ends_after_a_late_event(void **state)
-{
-    struct rpc_fixture f;
-    struct seen s = {0};
-
-    (void)state;
-    held.cq = NULL;
-    must_start(&f, true);
-    while (!held.cq)
-        sched_yield();
-    struct dc_rpc_client *client = client_of(&f);
-    struct dc_rpc_async *w = watch(client, "", &s);
-    assert_true(wait_for(&s.n, 1));
-    held.next = true;
-    fixture_stop(&f, 1000);
-    assert_true(wait_for(&s.done, 1));
-    dc_rpc_async_free(w);
-    dc_rpc_client_free(client);
-}
-
 static int setup(void **state)
 {
     (void)state;
@@ -385,16 +372,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ends_after_a_late_event),
-        cmocka_unit_test(check_reports_the_status_of_each_service),
-        cmocka_unit_test(health_service_can_be_disabled),
-        cmocka_unit_test(check_works_while_all_workers_are_busy),
-        cmocka_unit_test(watch_reports_status_changes),
-        cmocka_unit_test(watch_ends_with_the_latest_status),
-        cmocka_unit_test(stopping_server_ends_its_watches),
-        cmocka_unit_test(idle_watch_does_not_hold_up_the_end),
-        cmocka_unit_test(number_of_watches_is_limited),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -3,17 +3,12 @@
  * test_rpc_keepalive.c - long calls to servers that limit pings: one with grpc-go's defaults,
  * as CSI drivers have, and ours.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "rpc/rpc_priv.h"
 #include "rpc_fixture.h"
 
@@ -110,14 +105,13 @@ static void end_well(struct long_call *l, struct rpc_fixture *f)
 }
 
 /* A client that pings the driver loses its call. Our calls start earlier and last longer. */
-static void long_calls_outlast_the_servers_ping_limit(void **state)
+TEST(long_calls_outlast_the_servers_ping_limit)
 {
     char dir[] = "/tmp/decant-certs.XXXXXX", node[64], controller[64];
     struct rpc_fixture driver, agent;
     struct long_call to_driver, to_agent, pinging;
     struct dc_err err = {0};
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     assert_int_equal(make_certs(dir), 0);
     snprintf(node, sizeof node, "%s/node", dir);
@@ -145,11 +139,8 @@ static void long_calls_outlast_the_servers_ping_limit(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(long_calls_outlast_the_servers_ping_limit)};
-
     dc_rpc_init();
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return failed;
 }

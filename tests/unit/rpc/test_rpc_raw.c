@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_raw.c - a peer that sends what our own client would not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <grpc/compression.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <cmocka.h>
 
+#include "lib/test.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_priv.h"
@@ -78,7 +74,7 @@ static struct answer raw_call(const char *target, const void *bytes, size_t len,
     return a;
 }
 
-static void malformed_requests_are_refused(void **state)
+TEST(malformed_requests_are_refused)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     const struct {
@@ -103,7 +99,6 @@ static void malformed_requests_are_refused(void **state)
     struct rpc_fixture f;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(fixture_start(&f, 1, 1, NULL, &err), 0);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct answer a = raw_call(f.endpoint, cases[i].bytes, cases[i].len, false);
@@ -114,7 +109,7 @@ static void malformed_requests_are_refused(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void request_size_limit_can_be_raised(void **state)
+TEST(request_size_limit_can_be_raised)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     const struct dc_rpc_server_config settings = {
@@ -122,7 +117,6 @@ static void request_size_limit_can_be_raised(void **state)
     struct rpc_fixture f;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(fixture_with(&f, &settings, &err), 0);
     struct answer a = raw_call(f.endpoint, large, sizeof large, false);
     assert_non_null(strstr(a.text, "not well-formed")); /* it was read */
@@ -132,13 +126,12 @@ static void request_size_limit_can_be_raised(void **state)
 /*
  * A few kilobytes could expand to a gigabyte, and gRPC decompresses before it checks the size.
  */
-static void compressed_requests_are_refused(void **state)
+TEST(compressed_requests_are_refused)
 {
     static char zeros[DC_RPC_MAX_MESSAGE / 2];
     struct rpc_fixture f;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(fixture_start(&f, 1, 1, NULL, &err), 0);
     struct answer a = raw_call(f.endpoint, zeros, sizeof zeros, true);
     assert_int_equal(a.status, 12);
@@ -242,7 +235,7 @@ static void foreign_stop(struct foreign *x)
     remove_tree(x->dir);
 }
 
-static void responses_of_other_servers_are_interpreted(void **state)
+TEST(responses_of_other_servers_are_interpreted)
 {
     static char large[DC_RPC_MAX_MESSAGE + 64];
     static const char info[] = "\x1a\x23\x0a\x16x/google.rpc.ErrorInfo\x12\x09\x0a\x04LATE"
@@ -284,7 +277,6 @@ static void responses_of_other_servers_are_interpreted(void **state)
         {"an unknown status code", {"", 0, 77, NULL, 0}, DC_INTERNAL, "foreign", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         Csi__V1__GetPluginInfoRequest req = CSI__V1__GET_PLUGIN_INFO_REQUEST__INIT;
         struct foreign x;
@@ -325,11 +317,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(malformed_requests_are_refused),
-        cmocka_unit_test(request_size_limit_can_be_raised),
-        cmocka_unit_test(compressed_requests_are_refused),
-        cmocka_unit_test(responses_of_other_servers_are_interpreted)};
-
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

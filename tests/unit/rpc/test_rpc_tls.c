@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_tls.c - mutual TLS over TCP: who may call whom, and certificates that change. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "rpc_fixture.h"
 
 struct certs {
@@ -57,7 +52,7 @@ static void must_start(struct rpc_fixture *f, const struct certs *c)
         fail_msg("%s", err.msg);
 }
 
-static void only_trusted_peers_can_connect(void **state)
+TEST(only_trusted_peers_can_connect)
 {
     const struct certs *c = *state;
     const struct {
@@ -85,7 +80,7 @@ static void only_trusted_peers_can_connect(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void wrong_common_name_is_denied(void **state)
+TEST(wrong_common_name_is_denied)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -102,7 +97,7 @@ static void wrong_common_name_is_denied(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void certificates_rotate_without_dropping_connections(void **state)
+TEST(certificates_rotate_without_dropping_connections)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -144,33 +139,7 @@ int __wrap_stat(const char *path, struct stat *st)
     return __real_stat(path, st);
 }
 
-/* Concurrent calls must not each check the three certificate files. */
-static void files_are_not_looked_at_for_each_call(void **state)
-{
-    enum { CALLS = 100, FILES = 3 };
-    const struct certs *c = *state;
-    const struct dc_rpc_tls tls = {.dir = c->controller, .peer_name = "decant-node"};
-    struct dc_rpc_client *client;
-    struct outcome o = {0};
-    struct dc_err err = {0};
-    struct rpc_fixture f;
-
-    must_start(&f, c);
-    assert_int_equal(dc_rpc_client_new(f.endpoint, &tls, &client, &err), 0);
-    struct dc_rpc_async *call = async_probe(client, 0, &o);
-    assert_true(wait_for(&f.entered, 1));
-    n_stats = 0;
-    for (int i = 0; i < CALLS; i++)
-        assert_int_equal(call_info(client, &err), 0);
-    assert_true(n_stats < CALLS * FILES);
-    f.gate = true;
-    assert_true(wait_for(&o.done, 1));
-    dc_rpc_async_free(call);
-    dc_rpc_client_free(client);
-    fixture_stop(&f, 1000);
-}
-
-static void mismatched_key_is_detected_before_use(void **state)
+TEST(mismatched_key_is_detected_before_use)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -224,8 +193,23 @@ static int take(struct dc_rpc_identity *id, const char *dir, const char *key_of,
     return rc;
 }
 
+TEST(port_in_use_is_busy)
+{
+    const struct certs *c = *state;
+    struct rpc_fixture f;
+    struct dc_rpc_server_config config = {.tls.dir = c->node, .workers = 1};
+    struct dc_rpc_server *second;
+    struct dc_err err = {0};
+
+    must_start(&f, c);
+    config.endpoint = f.endpoint;
+    assert_int_equal(dc_rpc_server_start(&config, &second, &err), -1);
+    assert_int_equal(err.kind, DC_BUSY);
+    fixture_stop(&f, 1000);
+}
+
 /* Tries no identity, a refused one, the right one, and one with a mismatched key. */
-static void client_identity_can_come_from_memory(void **state)
+TEST(client_identity_can_come_from_memory)
 {
     const struct certs *c = *state;
     struct rpc_fixture f;
@@ -256,31 +240,33 @@ static void client_identity_can_come_from_memory(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void port_in_use_is_busy(void **state)
+/* Concurrent calls must not each check the three certificate files. */
+TEST(files_are_not_looked_at_for_each_call)
 {
+    enum { CALLS = 100, FILES = 3 };
     const struct certs *c = *state;
-    struct rpc_fixture f;
-    struct dc_rpc_server_config config = {.tls.dir = c->node, .workers = 1};
-    struct dc_rpc_server *second;
+    const struct dc_rpc_tls tls = {.dir = c->controller, .peer_name = "decant-node"};
+    struct dc_rpc_client *client;
+    struct outcome o = {0};
     struct dc_err err = {0};
+    struct rpc_fixture f;
 
     must_start(&f, c);
-    config.endpoint = f.endpoint;
-    assert_int_equal(dc_rpc_server_start(&config, &second, &err), -1);
-    assert_int_equal(err.kind, DC_BUSY);
+    assert_int_equal(dc_rpc_client_new(f.endpoint, &tls, &client, &err), 0);
+    struct dc_rpc_async *call = async_probe(client, 0, &o);
+    assert_true(wait_for(&f.entered, 1));
+    n_stats = 0;
+    for (int i = 0; i < CALLS; i++)
+        assert_int_equal(call_info(client, &err), 0);
+    assert_true(n_stats < CALLS * FILES);
+    f.gate = true;
+    assert_true(wait_for(&o.done, 1));
+    dc_rpc_async_free(call);
+    dc_rpc_client_free(client);
     fixture_stop(&f, 1000);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_trusted_peers_can_connect),
-        cmocka_unit_test(wrong_common_name_is_denied),
-        cmocka_unit_test(certificates_rotate_without_dropping_connections),
-        cmocka_unit_test(mismatched_key_is_detected_before_use),
-        cmocka_unit_test(port_in_use_is_busy),
-        cmocka_unit_test(client_identity_can_come_from_memory),
-        cmocka_unit_test(files_are_not_looked_at_for_each_call),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_unix.c - the unix socket itself: who has the path, and who may connect. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,18 +11,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "rpc_fixture.h"
 
-static void live_socket_is_kept(void **state)
+TEST(live_socket_is_kept)
 {
     struct rpc_fixture f;
     struct dc_rpc_server *second = NULL;
     struct dc_err err = {0}, ok = {0};
 
-    (void)state;
     assert_int_equal(fixture_start(&f, 1, 2, NULL, &ok), 0);
     assert_int_equal(fixture_second(&f, &second, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
@@ -37,7 +31,7 @@ static void live_socket_is_kept(void **state)
     fixture_stop(&f, 1000);
 }
 
-static void only_a_stale_socket_is_replaced(void **state)
+TEST(only_a_stale_socket_is_replaced)
 {
     static const struct {
         const char *name;
@@ -50,7 +44,6 @@ static void only_a_stale_socket_is_replaced(void **state)
         {.name = "a regular file", .file = true, .want = DC_EXISTS},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct rpc_fixture f = {.dir = "/tmp/decant-rpc.XXXXXX"};
         struct sockaddr_un addr = {.sun_family = AF_UNIX};
@@ -80,12 +73,11 @@ static void only_a_stale_socket_is_replaced(void **state)
     }
 }
 
-static void invalid_endpoints_are_refused(void **state)
+TEST(invalid_endpoints_are_refused)
 {
     char long_path[200] = "unix:///tmp/";
     const char *const endpoints[] = {"127.0.0.1:0", "unix://relative.sock", long_path};
 
-    (void)state;
     memset(long_path + strlen(long_path), 'x', 150);
     for (size_t i = 0; i < sizeof endpoints / sizeof endpoints[0]; i++) {
         struct dc_rpc_server_config config = {.endpoint = endpoints[i], .workers = 1};
@@ -147,7 +139,7 @@ static enum met knock_as(const struct rpc_fixture *f, uid_t uid)
 }
 
 /* The socket's mode keeps them out, and the peer credentials do if the mode is too open. */
-static void other_users_are_refused(void **state)
+TEST(other_users_are_refused)
 {
     static const uid_t guests[] = {GUEST};
     const struct {
@@ -166,7 +158,6 @@ static void other_users_are_refused(void **state)
         {"the server's own user, while guests are allowed", 1, 0, 0, MET_SERVER},
     };
 
-    (void)state;
     if (geteuid() != 0)
         skip_without("root");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -198,14 +189,13 @@ static FILE *capture(int *ret_saved)
     return to;
 }
 
-static void refused_connections_are_logged_once(void **state)
+TEST(refused_connections_are_logged_once)
 {
     struct rpc_fixture f;
     struct dc_err err = {0};
     char path[sizeof f.dir + 8], want[128], text[4096] = "";
     int saved;
 
-    (void)state;
     if (geteuid() != 0)
         skip_without("root");
     assert_int_equal(fixture_start(&f, 1, 1, NULL, &err), 0);
@@ -245,12 +235,5 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(live_socket_is_kept),
-        cmocka_unit_test(only_a_stale_socket_is_replaced),
-        cmocka_unit_test(invalid_endpoints_are_refused),
-        cmocka_unit_test(other_users_are_refused),
-        cmocka_unit_test(refused_connections_are_logged_once),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return t_run_tests(setup, teardown);
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_rpc_workers.c - each job gets a thread, and no more of them are woken than that needs. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "rpc/rpc_priv.h"
 
 int __real_pthread_cond_signal(pthread_cond_t *cond);
@@ -32,14 +26,13 @@ static void meet(struct dc_rpc_job *job)
     (void)pthread_barrier_wait(dc_container_of(job, struct meeting_job, job)->all);
 }
 
-static void jobs_that_wait_hold_up_no_others(void **state)
+TEST(jobs_that_wait_hold_up_no_others)
 {
     struct meeting_job jobs[4];
     struct dc_rpc_workers *w;
     pthread_barrier_t all;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_rpc_workers_new(DC_LEN(jobs), DC_LEN(jobs), &w, &err), 0);
     assert_int_equal(pthread_barrier_init(&all, NULL, DC_LEN(jobs) + 1), 0);
     for (unsigned round = 0; round < 1000; round++) {
@@ -53,14 +46,13 @@ static void jobs_that_wait_hold_up_no_others(void **state)
     (void)pthread_barrier_destroy(&all);
 }
 
-static void no_thread_is_signalled_while_all_are_busy(void **state)
+TEST(no_thread_is_signalled_while_all_are_busy)
 {
     struct meeting_job jobs[4];
     struct dc_rpc_workers *w;
     pthread_barrier_t both;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_rpc_workers_new(1, DC_LEN(jobs), &w, &err), 0);
     assert_int_equal(pthread_barrier_init(&both, NULL, 2), 0);
     n_signals = 0;
@@ -73,14 +65,4 @@ static void no_thread_is_signalled_while_all_are_busy(void **state)
     assert_int_equal(n_signals, 0);
     dc_rpc_workers_free(w);
     (void)pthread_barrier_destroy(&both);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(jobs_that_wait_hold_up_no_others),
-        cmocka_unit_test(no_thread_is_signalled_while_all_are_busy),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_trim_memory.c - clean pages of files go, everything else stays as it is. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "rpc/rpc.h"
 
 #define LEN (4u << 20)
@@ -48,12 +43,11 @@ static long file_kib(void)
     return sum;
 }
 
-static void clean_pages_are_released(void **state)
+TEST(clean_pages_are_released)
 {
     FILE *f = tmpfile();
     unsigned char *p = map_file(f);
 
-    (void)state;
     read_only(p);
     long before = file_kib();
     dc_rpc_release_startup_memory();
@@ -64,12 +58,11 @@ static void clean_pages_are_released(void **state)
 }
 
 /* Modified pages of a private mapping have no other copy. */
-static void modified_pages_are_kept(void **state)
+TEST(modified_pages_are_kept)
 {
     FILE *f = tmpfile();
     unsigned char *closed = map_file(f), *open = map_file(f);
 
-    (void)state;
     memcpy(closed, "mine", 4);
     memcpy(open + LEN / 2, "mine", 4);
     read_only(closed);
@@ -80,13 +73,4 @@ static void modified_pages_are_kept(void **state)
     munmap(closed, LEN);
     munmap(open, LEN);
     fclose(f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clean_pages_are_released),
-        cmocka_unit_test(modified_pages_are_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_wire.c - foreign protobuf bytes, well-formed and not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "google/protobuf/descriptor.pb-c.h"
+#include "lib/test.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/wire.h"
 
 #define BYTES(s) (const uint8_t *)(s), sizeof(s) - 1
 
-static void only_utf8_without_nul_is_text(void **state)
+TEST(only_utf8_without_nul_is_text)
 {
     static const struct {
         const char *bytes;
@@ -40,13 +35,12 @@ static void only_utf8_without_nul_is_text(void **state)
         {"\xe2\x82\x28", 3, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         assert_int_equal(dc_wire_is_text((const uint8_t *)cases[i].bytes, cases[i].len),
                          cases[i].text);
 }
 
-static void wire_fields_are_parsed_or_refused(void **state)
+TEST(wire_fields_are_parsed_or_refused)
 {
     static const struct {
         const char *name;
@@ -78,7 +72,6 @@ static void wire_fields_are_parsed_or_refused(void **state)
          0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct dc_wire w = {cases[i].bytes, cases[i].bytes + cases[i].len};
         struct dc_wire_field f = {0};
@@ -91,7 +84,7 @@ static void wire_fields_are_parsed_or_refused(void **state)
 }
 
 /* Strings are looked at wherever they are: in a message, in a map's key, in a repeated field. */
-static void nested_strings_are_validated(void **state)
+TEST(nested_strings_are_validated)
 {
     static const struct {
         const uint8_t *bytes;
@@ -120,7 +113,6 @@ static void nested_strings_are_validated(void **state)
          "not well-formed"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct dc_err err = {0};
         int rc = dc_wire_check(&decant__v1alpha1__start_fill_request__descriptor,
@@ -149,25 +141,13 @@ static size_t nest(uint8_t *buf, size_t cap, unsigned depth)
     return cap - at;
 }
 
-static void nesting_depth_is_limited(void **state)
+TEST(nesting_depth_is_limited)
 {
     uint8_t buf[4096];
     struct dc_err ok = {0}, deep = {0};
     const ProtobufCMessageDescriptor *desc = &google__protobuf__descriptor_proto__descriptor;
 
-    (void)state;
     assert_int_equal(dc_wire_check(desc, buf, nest(buf, sizeof buf, 16), &ok), 0);
     assert_int_equal(dc_wire_check(desc, buf, nest(buf, sizeof buf, 17), &deep), -1);
     assert_non_null(strstr(deep.msg, "nested"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_utf8_without_nul_is_text),
-        cmocka_unit_test(wire_fields_are_parsed_or_refused),
-        cmocka_unit_test(nested_strings_are_validated),
-        cmocka_unit_test(nesting_depth_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* CAs and their certificates, checked with openssl(1). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/certs/ca.h"
 #include "unit/runtime/ca_fixture.h"
 
@@ -36,7 +31,7 @@ static struct dc_key_pair leaf(const struct dc_key_pair *ca, const char *name, b
     return p;
 }
 
-static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **state)
+TEST(a_certificate_verifies_only_for_its_role_lifetime_and_ca)
 {
     struct dc_key_pair ca = authority(100 * DAY), other = authority(100 * DAY);
     struct dc_key_pair node = leaf(&ca, "decant-node", true, DAY);
@@ -61,7 +56,6 @@ static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **stat
         {"the certificate as its own CA", node.crt, node.crt, CA_SERVER, NOW, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         if (ca_openssl_verifies(rows[i].bundle, rows[i].crt, rows[i].role, rows[i].at_s) !=
                 rows[i].want ||
@@ -72,26 +66,24 @@ static void a_certificate_verifies_only_for_its_role_lifetime_and_ca(void **stat
         dc_key_pair_done(&controller);
 }
 
-static void a_leaf_certificate_cannot_sign_others(void **state)
+TEST(a_leaf_certificate_cannot_sign_others)
 {
     const struct dc_leaf_spec spec = {"decant-node", true, DAY, NULL};
     struct dc_key_pair ca = authority(100 * DAY), node = leaf(&ca, "decant-node", true, DAY), p;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_ca_issue(&node, &spec, NOW, &p, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_key_pair_done(&ca), dc_key_pair_done(&node);
 }
 
-static void a_certificate_is_inspected_and_never_outlives_its_ca(void **state)
+TEST(a_certificate_is_inspected_and_never_outlives_its_ca)
 {
     struct dc_key_pair ca = authority(100 * DAY);
     struct dc_key_pair node = leaf(&ca, "decant-node", true, 101 * DAY);
     struct dc_key_pair short_one = leaf(&ca, "decant-controller", false, 60);
     struct dc_cert_facts f;
 
-    (void)state;
     assert_true(dc_cert_inspect(ca.crt, ca.key, &f));
     assert_true(f.is_ca && !f.server && !f.client);
     assert_memory_equal(f.name, "decant-ca-", 10);
@@ -115,12 +107,11 @@ static void a_certificate_is_inspected_and_never_outlives_its_ca(void **state)
 }
 
 /* Two CAs with one name would be confused in a bundle. */
-static void two_cas_get_different_names(void **state)
+TEST(two_cas_get_different_names)
 {
     struct dc_key_pair a = authority(DAY), b = authority(DAY);
     struct dc_cert_facts fa, fb;
 
-    (void)state;
     assert_true(dc_cert_inspect(a.crt, a.key, &fa) && dc_cert_inspect(b.crt, b.key, &fb));
     assert_string_not_equal(fa.name, fb.name);
     assert_string_not_equal(a.key, b.key);
@@ -133,7 +124,7 @@ static void two_cas_get_different_names(void **state)
     "DEK-Info: AES-128-CBC,00000000000000000000000000000000\n\nAAAA\n" \
     "-----END EC PRIVATE KEY-----\n"
 
-static void an_incomplete_or_expired_ca_issues_nothing(void **state)
+TEST(an_incomplete_or_expired_ca_issues_nothing)
 {
     const struct dc_leaf_spec spec = {"decant-node", true, DAY, NULL};
     struct dc_key_pair ca = authority(DAY), other = authority(DAY);
@@ -151,7 +142,6 @@ static void an_incomplete_or_expired_ca_issues_nothing(void **state)
     };
     struct dc_cert_facts f = {.until_s = 7};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_key_pair p = {0};
         struct dc_err err = {0};
@@ -164,16 +154,4 @@ static void an_incomplete_or_expired_ca_issues_nothing(void **state)
     assert_false(dc_cert_inspect(NULL, NULL, &f));
     assert_int_equal(f.until_s, 7);
     dc_key_pair_done(&ca), dc_key_pair_done(&other);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_certificate_verifies_only_for_its_role_lifetime_and_ca),
-        cmocka_unit_test(a_leaf_certificate_cannot_sign_others),
-        cmocka_unit_test(a_certificate_is_inspected_and_never_outlives_its_ca),
-        cmocka_unit_test(two_cas_get_different_names),
-        cmocka_unit_test(an_incomplete_or_expired_ca_issues_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
  * What the cache keeps of a pod depends on its namespace, and not on what else a user puts into
  * it.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
@@ -69,11 +64,10 @@ static void assert_pod(json_t *pod, const char *want)
     "{'metadata':{" NAMES("team") "},'status':{'phase':'Running'},'spec':{'nodeName':'n'," \
                                   "'claims':[" claims "],'written':[" claims "]}}"
 
-static void the_labels_of_users_pods_are_not_cached(void **state)
+TEST(the_labels_of_users_pods_are_not_cached)
 {
     static const char *const labels[] = {"", AGENT, WORKER};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(labels); i++) {
         assert_null(read_pod("team", labels[i], 0, 1));
         assert_null(read_pod("systems", labels[i], 0, 1));
@@ -81,21 +75,19 @@ static void the_labels_of_users_pods_are_not_cached(void **state)
     }
 }
 
-static void the_cached_pvc_names_of_a_pod_are_limited(void **state)
+TEST(the_cached_pvc_names_of_a_pod_are_limited)
 {
     dc_autojson json_t *most = read_pod("team", "", 256, 63);
 
-    (void)state;
     assert_int_equal(json_array_size(dc_json_at(most, "spec.written")), 256);
     assert_pod(read_pod("team", "", 257, 1), USERS("'*'"));
     assert_pod(read_pod("team", "", 65, 252), USERS("'*'"));
 }
 
-static void our_own_pods_keep_the_fields_that_controllers_read(void **state)
+TEST(our_own_pods_keep_the_fields_that_controllers_read)
 {
     dc_autojson json_t *worker = read_pod("volumes", WORKER, 1, 1);
 
-    (void)state;
     assert_true(dc_is_whole_pod(worker));
     assert_non_null(dc_json_at(worker, "metadata.annotations"));
     assert_int_equal(json_array_size(dc_json_at(worker, "spec.claims")), 1);
@@ -133,24 +125,12 @@ static bool is_reader(const char *name, const char *app, const char *containers)
 #define READS  "[{'volumeMounts':[{'name':'v','readOnly':true}]}]"
 #define WRITES "[{'volumeMounts':[{'name':'v'}]}]"
 
-static void a_pod_that_can_write_is_never_a_reader(void **state)
+TEST(a_pod_that_can_write_is_never_a_reader)
 {
-    (void)state;
     assert_true(is_reader("decant-reader-a", "decant-reader", "'containers':" READS));
     assert_false(is_reader("decant-reader-a", "other", "'containers':" READS));
     assert_false(is_reader("other", "decant-reader", "'containers':" READS));
     assert_false(is_reader("decant-reader-a", "decant-reader", "'containers':" WRITES));
     assert_false(is_reader("decant-reader-a", "decant-reader",
                            "'containers':" READS ",'ephemeralContainers':" WRITES));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_labels_of_users_pods_are_not_cached),
-        cmocka_unit_test(the_cached_pvc_names_of_a_pod_are_limited),
-        cmocka_unit_test(our_own_pods_keep_the_fields_that_controllers_read),
-        cmocka_unit_test(a_pod_that_can_write_is_never_a_reader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

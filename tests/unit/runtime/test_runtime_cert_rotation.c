@@ -3,16 +3,11 @@
  * Simulates certificate rotation over time. Peers that lag by less than the settling time
  * always trust each other, whatever step was interrupted.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/certs/cert_rotation.h"
 #include "unit/runtime/ca_fixture.h"
 
@@ -56,12 +51,11 @@ static void run(struct dc_rotation *r, int64_t now_s, unsigned *ret_steps)
 
 #define BIT(step) (1u << DC_ROTATION_##step)
 
-static void the_first_run_creates_the_ca_and_all_certificates(void **state)
+TEST(the_first_run_creates_the_ca_and_all_certificates)
 {
     struct dc_rotation r = {0};
     unsigned steps;
 
-    (void)state;
     run(&r, START, &steps);
     assert_int_equal(steps, BIT(MAKE) | BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) |
                                 BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC));
@@ -74,12 +68,11 @@ static void the_first_run_creates_the_ca_and_all_certificates(void **state)
     dc_rotation_done(&r);
 }
 
-static void certificates_are_renewed_after_two_thirds_of_their_lifetime(void **state)
+TEST(certificates_are_renewed_after_two_thirds_of_their_lifetime)
 {
     struct dc_rotation r = {0};
     unsigned steps;
 
-    (void)state;
     run(&r, START, NULL);
     char *before = strdup(r.leaf[DC_LEAF_NODE].pair.crt);
     assert_int_equal(step_at(&r, START + 60 * DAY - 3600), DC_ROTATION_REST);
@@ -195,11 +188,10 @@ static void through_the_years(uint32_t seed)
 }
 
 /* EVERY_WAY in the environment adds more seeds. Each takes seconds under a sanitizer. */
-static void peers_trust_each_other_throughout_a_ca_rotation(void **state)
+TEST(peers_trust_each_other_throughout_a_ca_rotation)
 {
     uint32_t seeds = getenv("EVERY_WAY") ? 4 : 1;
 
-    (void)state;
     for (uint32_t seed = 1; seed <= seeds; seed++)
         through_the_years(seed);
 }
@@ -285,7 +277,7 @@ static void foreign_leaves(struct dc_rotation *r)
     r->leaf[DC_LEAF_CONTROLLER].owner = DC_OWNER_OTHER;
 }
 
-static void each_state_of_the_secrets_leads_to_the_next_step(void **state)
+TEST(each_state_of_the_secrets_leads_to_the_next_step)
 {
     static const struct {
         void (*harm)(struct dc_rotation *r);
@@ -307,7 +299,6 @@ static void each_state_of_the_secrets_leads_to_the_next_step(void **state)
         {foreign_leaves, DC_ROTATION_REST},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_rotation r = {0};
         struct dc_err err = {0};
@@ -326,11 +317,10 @@ static void each_state_of_the_secrets_leads_to_the_next_step(void **state)
 }
 
 /* Its certificates are trusted until all peers have new ones. */
-static void a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced(void **state)
+TEST(a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced)
 {
     struct dc_rotation r = {0};
 
-    (void)state;
     run(&r, START, NULL);
     char *old_node = strdup(r.leaf[DC_LEAF_NODE].pair.crt);
     broken_ca_key(&r);
@@ -345,12 +335,11 @@ static void a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced(void **sta
 }
 
 /* No controller ran for longer than the CA's lifetime. */
-static void an_expired_ca_is_replaced_with_all_certificates(void **state)
+TEST(an_expired_ca_is_replaced_with_all_certificates)
 {
     struct dc_rotation r = {0};
     unsigned steps;
 
-    (void)state;
     run(&r, START, NULL);
     run(&r, START + 1000 * DAY, &steps);
     assert_int_equal(steps, BIT(MAKE) | BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) |
@@ -359,13 +348,12 @@ static void an_expired_ca_is_replaced_with_all_certificates(void **state)
     dc_rotation_done(&r);
 }
 
-static void an_expiring_external_ca_causes_no_renewal_loop(void **state)
+TEST(an_expiring_external_ca_causes_no_renewal_loop)
 {
     struct dc_rotation r = {0};
     unsigned steps;
     int64_t due;
 
-    (void)state;
     run(&r, START, NULL);
     r.ca.owner = DC_OWNER_OTHER;
     run(&r, START + 850 * DAY, &steps); /* cut to 50 days */
@@ -377,13 +365,12 @@ static void an_expiring_external_ca_causes_no_renewal_loop(void **state)
     dc_rotation_done(&r);
 }
 
-static void shorter_lifetimes_take_effect_immediately(void **state)
+TEST(shorter_lifetimes_take_effect_immediately)
 {
     static const struct dc_lifetimes short_lives = {DAY, 10 * DAY};
     struct dc_rotation r = {0};
     int64_t due;
 
-    (void)state;
     run(&r, START, NULL);
     assert_int_equal(dc_rotation_next(&r, &short_lives, START + 1, &due),
                      DC_ROTATION_LEAF_CONTROLLER);
@@ -402,12 +389,11 @@ static void shorter_lifetimes_take_effect_immediately(void **state)
 }
 
 /* It is renewed once. */
-static void a_new_gateway_url_renews_only_the_public_certificate(void **state)
+TEST(a_new_gateway_url_renews_only_the_public_certificate)
 {
     struct dc_rotation r = {.public_names = "DNS:a.example,IP:10.0.0.1"};
     unsigned steps;
 
-    (void)state;
     run(&r, START, NULL);
     assert_true(
         dc_cert_has_names(r.leaf[DC_LEAF_PUBLIC].pair.crt, "IP:10.0.0.1,DNS:a.example"));
@@ -421,12 +407,11 @@ static void a_new_gateway_url_renews_only_the_public_certificate(void **state)
     dc_rotation_done(&r);
 }
 
-static void the_metrics_certificate_is_issued_beside_supplied_ones(void **state)
+TEST(the_metrics_certificate_is_issued_beside_supplied_ones)
 {
     struct dc_rotation r = {0};
     unsigned steps;
 
-    (void)state;
     r.leaf[DC_LEAF_CONTROLLER].owner = r.leaf[DC_LEAF_NODE].owner = DC_OWNER_OTHER;
     r.needs_metrics_leaf = true;
     assert_int_equal(step_at(&r, START), DC_ROTATION_REST);
@@ -441,7 +426,7 @@ static void the_metrics_certificate_is_issued_beside_supplied_ones(void **state)
     dc_rotation_done(&r);
 }
 
-static void lifetime_options_are_parsed_or_rejected(void **state)
+TEST(lifetime_options_are_parsed_or_rejected)
 {
     static const struct {
         const char *leaf, *ca;
@@ -465,7 +450,6 @@ static void lifetime_options_are_parsed_or_rejected(void **state)
         {"1h", "x", 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_lifetimes l = {1, 1};
         struct dc_err err = {0};
@@ -476,22 +460,4 @@ static void lifetime_options_are_parsed_or_rejected(void **state)
         assert_int_equal(l.ca_s, rows[i].leaf_s ? rows[i].ca_s : 1);
         assert_int_equal(err.kind, rows[i].leaf_s ? DC_OK : DC_BAD_INPUT);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_run_creates_the_ca_and_all_certificates),
-        cmocka_unit_test(certificates_are_renewed_after_two_thirds_of_their_lifetime),
-        cmocka_unit_test(peers_trust_each_other_throughout_a_ca_rotation),
-        cmocka_unit_test(each_state_of_the_secrets_leads_to_the_next_step),
-        cmocka_unit_test(a_ca_whose_key_is_lost_stays_trusted_until_it_is_replaced),
-        cmocka_unit_test(an_expired_ca_is_replaced_with_all_certificates),
-        cmocka_unit_test(an_expiring_external_ca_causes_no_renewal_loop),
-        cmocka_unit_test(shorter_lifetimes_take_effect_immediately),
-        cmocka_unit_test(a_new_gateway_url_renews_only_the_public_certificate),
-        cmocka_unit_test(the_metrics_certificate_is_issued_beside_supplied_ones),
-        cmocka_unit_test(lifetime_options_are_parsed_or_rejected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

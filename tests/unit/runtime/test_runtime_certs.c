@@ -3,19 +3,15 @@
  * The three certificate Secrets: reading them, writing them with preconditions, leaving them
  * alone, and errors.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "rpc/tls.h"
 #include "runtime/certs/certs.h"
 #include "unit/kube/kube_fixture.h"
@@ -101,7 +97,7 @@ static bool has_identity(struct begun *b)
 }
 
 /* The CA is created first. */
-static void missing_secrets_are_created_and_then_used(void **state)
+TEST(missing_secrets_are_created_and_then_used)
 {
     static const struct t_reply script[] = {
         MISSING,      MISSING,      MISSING,      MISSING,      MISSING,
@@ -110,7 +106,6 @@ static void missing_secrets_are_created_and_then_used(void **state)
     struct dc_rpc_pems pems = {0};
     struct dc_err err = {0};
 
-    (void)state;
     begin(&b, script, DC_LEN(script));
     assert_true(kube_reaches(&b.kube, &b.settled, 1, 60000));
     assert_true(asked(&b, 0, "GET /api/v1/namespaces/n/secrets/decant-ca "));
@@ -129,7 +124,7 @@ static void missing_secrets_are_created_and_then_used(void **state)
     end(&b);
 }
 
-static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
+TEST(a_conflict_makes_the_controller_read_the_secrets_again)
 {
     static const struct t_reply script[] = {MISSING,
                                             MISSING,
@@ -156,7 +151,6 @@ static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
                                             WRITTEN("10")};
     struct begun b;
 
-    (void)state;
     begin(&b, script, DC_LEN(script));
     assert_true(kube_reaches(&b.kube, &b.settled, 1, 60000));
     assert_true(asked(&b, 6, "GET /api/v1/namespaces/n/secrets/decant-ca "));
@@ -166,7 +160,7 @@ static void a_conflict_makes_the_controller_read_the_secrets_again(void **state)
     end(&b);
 }
 
-static void missing_permissions_are_reported_and_block_nothing(void **state)
+TEST(missing_permissions_are_reported_and_block_nothing)
 {
     static const struct t_reply cannot_read[] = {DENIED};
     static const struct t_reply cannot_write[] = {MISSING, MISSING, MISSING,
@@ -176,7 +170,6 @@ static void missing_permissions_are_reported_and_block_nothing(void **state)
         size_t n;
     } rows[] = {{cannot_read, 1}, {cannot_write, 6}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct begun b;
 
@@ -190,7 +183,7 @@ static void missing_permissions_are_reported_and_block_nothing(void **state)
 }
 
 /* The write has a precondition. */
-static void our_damaged_secret_is_replaced_and_keeps_its_annotations(void **state)
+TEST(our_damaged_secret_is_replaced_and_keeps_its_annotations)
 {
     static const struct t_reply script[] = {
         {BODY("{\"metadata\":{\"name\":\"decant-ca\",\"resourceVersion\":\"41\","
@@ -208,7 +201,6 @@ static void our_damaged_secret_is_replaced_and_keeps_its_annotations(void **stat
         WRITTEN("46")};
     struct begun b;
 
-    (void)state;
     begin(&b, script, DC_LEN(script));
     assert_true(kube_reaches(&b.kube, &b.settled, 1, 60000));
     assert_true(asked(&b, 5, "PUT /api/v1/namespaces/n/secrets/decant-ca?"));
@@ -243,14 +235,13 @@ static char *secret_text(const struct dc_key_pair *ca, const struct dc_key_pair 
 }
 
 /* Not even a CA is written. */
-static void certificates_from_an_administrator_are_used_unchanged(void **state)
+TEST(certificates_from_an_administrator_are_used_unchanged)
 {
     const int64_t now_s = dc_clock_wall_ms() / 1000;
     struct dc_key_pair ca = {0}, leaf = {0};
     struct dc_err err = {0};
     struct begun b;
 
-    (void)state;
     assert_int_equal(dc_ca_make(now_s, 9 * DAY, &ca, &err), 0);
     assert_int_equal(dc_ca_issue(&ca, &(struct dc_leaf_spec){"theirs", false, DAY, NULL}, now_s,
                                  &leaf, &err),
@@ -272,14 +263,13 @@ static void certificates_from_an_administrator_are_used_unchanged(void **state)
 }
 
 /* The problem is reported. */
-static void an_incomplete_secret_from_an_administrator_is_not_overwritten(void **state)
+TEST(an_incomplete_secret_from_an_administrator_is_not_overwritten)
 {
     static const struct t_reply half = {
         BODY("{\"metadata\":{\"resourceVersion\":\"9\"},\"data\":{\"ca.crt\":\"AAAA\"}}")};
     const struct t_reply script[] = {MISSING, half, half, MISSING, MISSING};
     struct begun b;
 
-    (void)state;
     begin(&b, script, DC_LEN(script));
     assert_true(kube_reaches(&b.kube, &b.settled, 1, 60000));
     assert_int_equal(t_server_requests(b.kube.server), 5);
@@ -287,28 +277,13 @@ static void an_incomplete_secret_from_an_administrator_is_not_overwritten(void *
     end(&b);
 }
 
-static void stopping_during_a_request_is_safe(void **state)
+TEST(stopping_during_a_request_is_safe)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
     const unsigned never = 0;
     struct begun b;
 
-    (void)state;
     begin(&b, script, DC_LEN(script));
     (void)kube_reaches(&b.kube, &never, 1, 50);
     end(&b);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(missing_secrets_are_created_and_then_used),
-        cmocka_unit_test(a_conflict_makes_the_controller_read_the_secrets_again),
-        cmocka_unit_test(missing_permissions_are_reported_and_block_nothing),
-        cmocka_unit_test(our_damaged_secret_is_replaced_and_keeps_its_annotations),
-        cmocka_unit_test(certificates_from_an_administrator_are_used_unchanged),
-        cmocka_unit_test(an_incomplete_secret_from_an_administrator_is_not_overwritten),
-        cmocka_unit_test(stopping_during_a_request_is_safe),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

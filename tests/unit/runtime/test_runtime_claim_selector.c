@@ -4,6 +4,7 @@
  * provisions their copies.
  */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "kube/resource.h"
 #include "runtime/storage/claim_selector.h"
@@ -28,7 +29,7 @@ static void exclude_volumes(struct scene *s)
     assert_true(json_equal(claim, scene_get(s, "c")));
 }
 
-static void only_pvcs_that_decant_populates_get_the_selector(void **state)
+TEST(only_pvcs_that_decant_populates_get_the_selector)
 {
     static const struct scene_case rows[] = {
         {"an Import", IMPORT, "excludes"},
@@ -41,7 +42,6 @@ static void only_pvcs_that_decant_populates_get_the_selector(void **state)
         {"it has a selector", IMPORT "c.spec.selector={'matchLabels':{'a':'b'}}", "selects"},
     };
 
-    (void)state;
     scene_check(PVC, rows, DC_LEN(rows), exclude_volumes);
     assert_false(dc_exclude_existing_volumes(NULL));
 }
@@ -55,7 +55,7 @@ static void describe_source(struct scene *s)
     scene_add(s, dc_has_implicit_source(claim), "implicit");
 }
 
-static void decant_provisions_copies_that_keep_the_selector(void **state)
+TEST(decant_provisions_copies_that_keep_the_selector)
 {
     static const struct scene_case rows[] = {
         {"the original", IMPORT, "Import i"},
@@ -75,16 +75,5 @@ static void decant_provisions_copies_that_keep_the_selector(void **state)
         {"an ordinary restore", SNAPSHOT "c.spec.selector=null", ""},
     };
 
-    (void)state;
     scene_check(PVC SELECTOR, rows, DC_LEN(rows), describe_source);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_pvcs_that_decant_populates_get_the_selector),
-        cmocka_unit_test(decant_provisions_copies_that_keep_the_selector),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

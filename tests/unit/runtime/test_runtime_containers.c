@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_containers.c - the map and the queue of the frame, beside plain arrays, through many random steps. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "runtime/containers/due_queue.h"
 #include "runtime/containers/map.h"
 
@@ -19,14 +13,13 @@ static uint32_t draw_below(uint32_t *seed, uint32_t limit)
     return (*seed >> 8) % limit;
 }
 
-static void the_map_finds_every_entry_with_a_given_hash(void **state)
+TEST(the_map_finds_every_entry_with_a_given_hash)
 {
     struct dc_map_link links[ITEMS];
     bool in[ITEMS] = {false};
     struct dc_map map = {0};
     uint32_t seed = 1;
 
-    (void)state;
     for (unsigned step = 0; step < STEPS; step++) {
         const uint32_t i = draw_below(&seed, ITEMS);
         const uint64_t hash = draw_below(&seed, 40) * 0x100000001b3u;
@@ -52,14 +45,13 @@ static void the_map_finds_every_entry_with_a_given_hash(void **state)
     dc_map_done(&map);
 }
 
-static void the_queue_returns_the_earliest_entry_first(void **state)
+TEST(the_queue_returns_the_earliest_entry_first)
 {
     struct dc_due items[ITEMS] = {{0}};
     unsigned set_at[ITEMS] = {0}; /* 0: not queued */
     struct dc_due_queue queue = {0};
     uint32_t seed = 1;
 
-    (void)state;
     assert_true(dc_due_reserve(&queue, ITEMS));
     for (unsigned step = 1; step < STEPS; step++) {
         const struct dc_due *first = dc_due_first(&queue);
@@ -80,13 +72,4 @@ static void the_queue_returns_the_earliest_entry_first(void **state)
         assert_ptr_equal(dc_due_first(&queue), first);
     }
     dc_due_done(&queue);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_map_finds_every_entry_with_a_given_hash),
-        cmocka_unit_test(the_queue_returns_the_earliest_entry_first)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

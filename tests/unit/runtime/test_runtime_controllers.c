@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_controllers.c - which controllers run: by name, and by whose their kinds are. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/process/controllers.h"
 #include "unit/kube/kube_fixture.h"
 
@@ -145,7 +140,7 @@ static void expect_unready(struct running *r, const char *text)
 static const struct dc_opt_list none, no_second = {.item = {"second"}, .n = 1},
                                       nobody = {.item = {"second", "first"}, .n = 2};
 
-static void a_controller_runs_only_if_its_crds_belong_to_decant(void **state)
+TEST(a_controller_runs_only_if_its_crds_belong_to_decant)
 {
     static const struct t_reply rows[][2] = {
         {OURS, OURS},
@@ -153,7 +148,6 @@ static void a_controller_runs_only_if_its_crds_belong_to_decant(void **state)
         {LABELLED(PART_OF("acme")), LABELLED(PART_OF("acme") "," SERVED_BY)},
         {DENIED, DENIED}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct running r;
 
@@ -170,7 +164,7 @@ static void a_controller_runs_only_if_its_crds_belong_to_decant(void **state)
 }
 
 /* The other controller runs meanwhile. */
-static void a_controller_starts_when_its_crds_are_installed_later(void **state)
+TEST(a_controller_starts_when_its_crds_are_installed_later)
 {
     static const char foreign[] =
         "first: datavolumes.cdi.kubevirt.io belongs to another project\n";
@@ -187,7 +181,6 @@ static void a_controller_starts_when_its_crds_are_installed_later(void **state)
         {{OURS, LABELLED("\"kubevirt.io\":\"\"," SERVED_BY), OURS, OURS}, foreign},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
         struct running r;
@@ -205,14 +198,13 @@ static void a_controller_starts_when_its_crds_are_installed_later(void **state)
 }
 
 /* Its roles are installed with its CRDs. Without them, it stays off. */
-static void a_missing_optional_controller_does_not_affect_readiness(void **state)
+TEST(a_missing_optional_controller_does_not_affect_readiness)
 {
     static const struct t_reply script[] = {DENIED, OURS, OURS, LISTED};
     struct dc_controller optional = first;
     struct dc_err err = {0};
     struct running r;
 
-    (void)state;
     held = NULL;
     optional.optional = true;
     optional.role_kind = DC_KUBE_DATASOURCE;
@@ -226,14 +218,13 @@ static void a_missing_optional_controller_does_not_affect_readiness(void **state
 }
 
 /* An earlier installation has left the CRDs. */
-static void a_controller_stays_off_if_its_crds_have_no_roles(void **state)
+TEST(a_controller_stays_off_if_its_crds_have_no_roles)
 {
     static const struct t_reply script[] = {OURS, OURS, DENIED, OURS, OURS, LISTED};
     struct dc_controller optional = first;
     struct dc_err err = {0};
     struct running r;
 
-    (void)state;
     held = NULL;
     optional.optional = true;
     optional.role_kind = DC_KUBE_DATASOURCE;
@@ -248,24 +239,22 @@ static void a_controller_stays_off_if_its_crds_have_no_roles(void **state)
     end(&r);
 }
 
-static void one_running_controller_makes_the_process_ready(void **state)
+TEST(one_running_controller_makes_the_process_ready)
 {
     static const struct t_reply script[] = {MISSING};
     struct running r;
 
-    (void)state;
     begin(&r, script, 1, false, &none);
     assert_int_equal(r.counts[1].started, 1); /* it needs no kinds */
     expect_unready(&r, "");
     end(&r);
 }
 
-static void a_controller_can_be_disabled_by_name(void **state)
+TEST(a_controller_can_be_disabled_by_name)
 {
     static const struct t_reply script[] = {OURS};
     struct running r;
 
-    (void)state;
     begin(&r, script, 1, false, &nobody);
     expect_unready(&r, "");
     end(&r);
@@ -273,29 +262,13 @@ static void a_controller_can_be_disabled_by_name(void **state)
 }
 
 /* The CRDs may be deleted already. */
-static void release_mode_starts_only_controllers_with_something_to_release(void **state)
+TEST(release_mode_starts_only_controllers_with_something_to_release)
 {
     static const struct t_reply script[] = {MISSING};
     struct running r;
 
-    (void)state;
     begin(&r, script, 1, true, &none);
     assert_int_equal(r.counts[0].started, 1);
     assert_int_equal(r.counts[1].started, 0);
     end(&r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_controller_runs_only_if_its_crds_belong_to_decant),
-        cmocka_unit_test(a_controller_starts_when_its_crds_are_installed_later),
-        cmocka_unit_test(a_missing_optional_controller_does_not_affect_readiness),
-        cmocka_unit_test(a_controller_stays_off_if_its_crds_have_no_roles),
-        cmocka_unit_test(one_running_controller_makes_the_process_ready),
-        cmocka_unit_test(a_controller_can_be_disabled_by_name),
-        cmocka_unit_test(release_mode_starts_only_controllers_with_something_to_release),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

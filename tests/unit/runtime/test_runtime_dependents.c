@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_dependents.c - the clones and snapshots that keep their source from deletion. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "runtime/names.h"
 #include "runtime/storage/pending_clones.h"
@@ -48,6 +49,8 @@ static const struct scene_case a_source_is_needed_until_its_clones_are_bound[] =
     {"that PVC is not ours", "pvc.kind=PersistentVolumeClaim " RECOVERS, ""},
 };
 
+SCENE_TEST(a_source_is_needed_until_its_clones_are_bound, "", find_pending_clone);
+
 static void match_snapshot(struct scene *s)
 {
     const json_t *content = scene_get(s, "content"), *volume = scene_get(s, "pv");
@@ -76,13 +79,4 @@ static const struct scene_case a_snapshot_depends_on_the_volume_with_its_handle[
      "depends source=second"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_source_is_needed_until_its_clones_are_bound, "", find_pending_clone),
-        SCENE_TABLE(a_snapshot_depends_on_the_volume_with_its_handle, SNAPSHOT PV("pv"),
-                    match_snapshot),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_snapshot_depends_on_the_volume_with_its_handle, SNAPSHOT PV("pv"), match_snapshot);

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* runtime/storage/destroy.c: nothing is destroyed without evidence or a permit for it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/cache_names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
@@ -58,7 +53,7 @@ static void expect_patch(const json_t *ops, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void evidence_must_identify_the_object(void **state)
+TEST(evidence_must_identify_the_object)
 {
     static const struct dc_runtime_config config = {.volumes_ns = "ours"};
     const struct dc_view view = {.config = &config};
@@ -113,7 +108,6 @@ static void evidence_must_identify_the_object(void **state)
          dc_labelled_by(order, "of", "daily"), false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *object = parse(rows[i].object);
         DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
@@ -134,12 +128,11 @@ static void evidence_must_identify_the_object(void **state)
     }
 }
 
-static void a_permit_grants_only_its_rights_on_its_volume(void **state)
+TEST(a_permit_grants_only_its_rights_on_its_volume)
 {
     dc_autojson json_t *claim = parse(IN("ours", ""));
     dc_autojson json_t *volume = parse(PV(PROVISIONED));
 
-    (void)state;
     for (unsigned bits = 0; bits < 32; bits++) {
         const bool fits = bits & 16;
         const struct dc_permit p = {
@@ -159,7 +152,7 @@ static void a_permit_grants_only_its_rights_on_its_volume(void **state)
     }
 }
 
-static void a_refused_release_is_recorded_on_the_volume(void **state)
+TEST(a_refused_release_is_recorded_on_the_volume)
 {
     /* Without a patch, the PVC is deleted. */
     static const struct {
@@ -184,7 +177,6 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
          PV(""), DC_KEPT_MAYBE_USED, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = parse(rows[i].claim);
         dc_autojson json_t *volume = parse(rows[i].volume);
@@ -211,11 +203,10 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
         assert_non_null(pv);                                                      \
     } while (0)
 
-static void the_original_reclaim_policy_can_be_restored(void **state)
+TEST(the_original_reclaim_policy_can_be_restored)
 {
     const struct dc_permit permit = {.uid = "pv", .may_delete = true};
 
-    (void)state;
     EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed"),
                  dc_allow_deletion(&patch, pv, permit), "");
     EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_RECLAIM_POLICY, "Delete"),
@@ -226,16 +217,4 @@ static void the_original_reclaim_policy_can_be_restored(void **state)
     EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed"),
                  dc_restore_reclaim_policy(&patch, pv), "remove:kept-because=");
     EXPECT_PATCH("", dc_set_original_policy(&patch, "Delete"), "replace:" POLICY "=Delete");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(evidence_must_identify_the_object),
-        cmocka_unit_test(a_permit_grants_only_its_rights_on_its_volume),
-        cmocka_unit_test(a_refused_release_is_recorded_on_the_volume),
-        cmocka_unit_test(the_original_reclaim_policy_can_be_restored),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

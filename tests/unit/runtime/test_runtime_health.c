@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_health.c - the health of each kind and state, and when it is worth a write. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/frame/health.h"
 
 #define NOW   "2026-01-05T00:00:00Z"
@@ -92,9 +86,8 @@ static void assert_health(const json_t *object, const char *health)
     assert_null(get_condition(object, 2));
 }
 
-static void each_state_gets_the_expected_health(void **state)
+TEST(each_state_gets_the_expected_health)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(states); i++) {
         dc_autojson json_t *object =
             make_object(states[i].type, states[i].reason, states[i].phase);
@@ -114,11 +107,10 @@ static void each_state_gets_the_expected_health(void **state)
     }
 }
 
-static void ignores_the_probe_of_an_earlier_spec(void **state)
+TEST(ignores_the_probe_of_an_earlier_spec)
 {
     dc_autojson json_t *import = make_object("Probed", "SourceNotFound", NULL);
 
-    (void)state;
     assert_true(
         dc_json_put(json_object_get(import, "metadata"), "generation", json_integer(3)));
     store_health(DC_KUBE_IMPORT, import, false, NOW);
@@ -128,11 +120,10 @@ static void ignores_the_probe_of_an_earlier_spec(void **state)
     assert_health(import, CURRENT);
 }
 
-static void marks_a_failure_of_an_earlier_release_once(void **state)
+TEST(marks_a_failure_of_an_earlier_release_once)
 {
     dc_autojson json_t *restore = make_object("Complete", "CopyFailed", "Failed");
 
-    (void)state;
     assert_true(dc_health_is_stale(DC_KUBE_WORKLOADRESTORE, restore));
     assert_true(store_health(DC_KUBE_WORKLOADRESTORE, restore, false, NOW));
     assert_string_equal(dc_json_str(get_condition(restore, 1), "reason"), "CopyFailed");
@@ -145,12 +136,11 @@ static void marks_a_failure_of_an_earlier_release_once(void **state)
     assert_false(store_health(DC_KUBE_WORKLOADRESTORE, restore, false, LATER));
 }
 
-static void the_status_is_written_after_an_edit_but_not_a_deletion(void **state)
+TEST(the_status_is_written_after_an_edit_but_not_a_deletion)
 {
     dc_autojson json_t *upload = make_object("Ready", "Filled", NULL);
     json_t *metadata = json_object_get(upload, "metadata");
 
-    (void)state;
     assert_false(store_health(DC_KUBE_UPLOAD, upload, false, NOW));
     assert_true(dc_json_put(metadata, "generation", json_integer(3)));
     assert_true(dc_health_is_stale(DC_KUBE_UPLOAD, upload));
@@ -160,16 +150,4 @@ static void the_status_is_written_after_an_edit_but_not_a_deletion(void **state)
     assert_true(dc_json_put(metadata, "deletionTimestamp", json_string(NOW)));
     assert_false(dc_health_is_stale(DC_KUBE_UPLOAD, upload));
     assert_false(store_health(DC_KUBE_UPLOAD, upload, false, NOW));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_state_gets_the_expected_health),
-        cmocka_unit_test(ignores_the_probe_of_an_earlier_spec),
-        cmocka_unit_test(marks_a_failure_of_an_earlier_release_once),
-        cmocka_unit_test(the_status_is_written_after_an_edit_but_not_a_deletion),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,11 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "claims/controller.h"
+#include "lib/test.h"
 #include "runtime/process/http.h"
 #include "runtime/process/runtime.h"
 #include "unit/kube/kube_fixture.h"
@@ -80,27 +75,6 @@ static void end(struct running *r)
     {                                                                               \
         BODY("{\"metadata\":{\"resourceVersion\":\"" version "\"},\"items\":[]}\n") \
     }
-
-/* The restarted controller then has no outdated state. */
-static void a_restore_of_etcd_ends_the_process(void **state)
-{
-    struct t_reply script[3 * WATCHES];
-    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
-    struct dc_err err = {0};
-    struct running r;
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(script); i++)
-        script[i] =
-            i < DC_LEN(script) - 1 ? (struct t_reply)EMPTY("20") : (struct t_reply)EMPTY("10");
-    begin_with(&r, script, DC_LEN(script));
-    while (dc_runtime_get_exit_error(r.runtime, &err) == 0 && dc_clock_ns() < until)
-        assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
-    assert_int_equal(err.kind, DC_CHANGED);
-    assert_non_null(strstr(err.msg, "restored from a backup"));
-    assert_false(dc_runtime_is_leader(r.runtime));
-    end(&r);
-}
 
 /* An HTTP client in its own thread. */
 struct visit {
@@ -178,11 +152,10 @@ static void page_says(const char *text)
         fail_msg("no %s in\n%s", text, visit.text);
 }
 
-static void readyz_succeeds_once_all_caches_are_synced(void **state)
+TEST(readyz_succeeds_once_all_caches_are_synced)
 {
     struct running r;
 
-    (void)state;
     begin(&r);
     assert_int_equal(get(&r, "/healthz", true), 200);
     assert_int_equal(get(&r, "/readyz", true), 503);
@@ -201,11 +174,10 @@ static void readyz_succeeds_once_all_caches_are_synced(void **state)
     end(&r);
 }
 
-static void metrics_are_current_when_they_are_scraped(void **state)
+TEST(metrics_are_current_when_they_are_scraped)
 {
     struct running r;
 
-    (void)state;
     begin(&r);
     await_metric(&r, "resource=\"imports\",code=\"404\"} ");
     page_says("\ndecant_controller_leading 0\n");
@@ -216,12 +188,11 @@ static void metrics_are_current_when_they_are_scraped(void **state)
 }
 
 /* The request does not wait for the loop, and fails after a second. */
-static void healthz_fails_while_the_event_loop_hangs(void **state)
+TEST(healthz_fails_while_the_event_loop_hangs)
 {
     struct running r;
     int status;
 
-    (void)state;
     begin(&r);
     assert_int_equal(get(&r, "/healthz", true), 200);
     for (uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
@@ -238,11 +209,10 @@ static void healthz_fails_while_the_event_loop_hangs(void **state)
     end(&r);
 }
 
-static void a_pending_request_does_not_delay_shutdown(void **state)
+TEST(a_pending_request_does_not_delay_shutdown)
 {
     uint64_t took = UINT64_MAX;
 
-    (void)state;
     /*
      * Any request gets a response within a second. A busy machine may take that long once, but
      * not each time.
@@ -261,14 +231,13 @@ static void a_pending_request_does_not_delay_shutdown(void **state)
     assert_true(took < 800 * DC_NS_PER_MS);
 }
 
-static void an_address_that_is_in_use_is_an_error(void **state)
+TEST(an_address_that_is_in_use_is_an_error)
 {
     struct dc_runtime_http *second_volume = NULL;
     struct dc_err err = {0};
     struct running r;
     char at[32];
 
-    (void)state;
     begin(&r);
     (void)snprintf(at, sizeof at, "127.0.0.1:%d", dc_runtime_http_port(r.http));
     assert_int_equal(dc_runtime_http_start(at, r.runtime, r.controllers, &second_volume, &err),
@@ -278,16 +247,22 @@ static void an_address_that_is_in_use_is_an_error(void **state)
     end(&r);
 }
 
-int main(void)
+/* The restarted controller then has no outdated state. */
+TEST(a_restore_of_etcd_ends_the_process)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(readyz_succeeds_once_all_caches_are_synced),
-        cmocka_unit_test(metrics_are_current_when_they_are_scraped),
-        cmocka_unit_test(healthz_fails_while_the_event_loop_hangs),
-        cmocka_unit_test(a_pending_request_does_not_delay_shutdown),
-        cmocka_unit_test(an_address_that_is_in_use_is_an_error),
-        cmocka_unit_test(a_restore_of_etcd_ends_the_process),
-    };
+    struct t_reply script[3 * WATCHES];
+    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+    struct dc_err err = {0};
+    struct running r;
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] =
+            i < DC_LEN(script) - 1 ? (struct t_reply)EMPTY("20") : (struct t_reply)EMPTY("10");
+    begin_with(&r, script, DC_LEN(script));
+    while (dc_runtime_get_exit_error(r.runtime, &err) == 0 && dc_clock_ns() < until)
+        assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_non_null(strstr(err.msg, "restored from a backup"));
+    assert_false(dc_runtime_is_leader(r.runtime));
+    end(&r);
 }

@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /* runtime/containers/key_list.c: an item is found by its key only while it is in the list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/containers/key_list.h"
 
 static const char *const keys[] = {"b", "d", "", "a", "c"};
 
-static void every_added_key_is_found(void **state)
+TEST(every_added_key_is_found)
 {
     struct dc_key_item items[DC_LEN(keys)];
     struct dc_key_list list = {0};
     size_t n = 0;
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(keys); i++)
         assert_true(dc_key_list_add(&list, &items[i], keys[i]));
@@ -34,12 +28,11 @@ static void every_added_key_is_found(void **state)
 }
 
 /* Removes the first, the last, and then one in between. */
-static void a_removed_key_is_not_found_at_any_position(void **state)
+TEST(a_removed_key_is_not_found_at_any_position)
 {
     static const size_t removed[] = {4, 0, 2, 1, 3};
     struct dc_key_item items[DC_LEN(keys)];
     struct dc_key_list list = {0};
-    (void)state;
 
     for (size_t i = 0; i < DC_LEN(keys); i++)
         assert_true(dc_key_list_add(&list, &items[i], keys[i]));
@@ -54,14 +47,4 @@ static void a_removed_key_is_not_found_at_any_position(void **state)
         assert_int_equal(left, DC_LEN(keys) - 1 - i);
     }
     assert_null(list.tree);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_added_key_is_found),
-        cmocka_unit_test(a_removed_key_is_not_found_at_any_position),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_listed_pods.c - what is kept of the pods in an uncached list. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "runtime/frame/listed_pods.h"
 
 /* Single quotes stand for double ones. `expected` is NULL if the pod is skipped. */
@@ -31,9 +26,8 @@ static void expect_pod(const struct dc_kube_reader *reader, const char *given,
     assert_string_equal(kept, expected);
 }
 
-static void containers_keep_their_name_and_resources(void **state)
+TEST(containers_keep_their_name_and_resources)
 {
-    (void)state;
     expect_pod(&dc_all_pods,
                "{'metadata':{'name':'p','managedFields':[{'manager':'m'}]},'spec':{"
                "'initContainers':[{'name':'i'}],'containers':[{'name':'a','args':[']','{'],"
@@ -46,13 +40,12 @@ static void containers_keep_their_name_and_resources(void **state)
     expect_pod(&dc_all_pods, "{'metadata':{}}", "{'metadata':{}}");
 }
 
-static void pods_without_a_pvc_are_skipped(void **state)
+TEST(pods_without_a_pvc_are_skipped)
 {
     static const char claim[] =
         "{'spec':{'volumes':[{'emptyDir':{}},{'persistentVolumeClaim':{}}]}}";
     static const char ephemeral[] = "{'spec':{'volumes':[{'ephemeral':{}}]}}";
 
-    (void)state;
     expect_pod(&dc_pods_with_claims, "{'spec':{'volumes':[{'configMap':{}}]}}", NULL);
     expect_pod(&dc_pods_with_claims, "{'spec':{}}", NULL);
     expect_pod(&dc_pods_with_claims, claim, claim);
@@ -66,25 +59,23 @@ static void pods_without_a_pvc_are_skipped(void **state)
     "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'c','readOnly':" read_only \
     "}}]"
 
-static void only_a_pod_that_cannot_write_is_a_reader(void **state)
+TEST(only_a_pod_that_cannot_write_is_a_reader)
 {
     static const char *const others[] = {
         READER("decant-reader-1", "decant-reader", CLAIM("false")),
         READER("decant-reader-1", "web", CLAIM("true")),
         READER("web", "decant-reader", CLAIM("true"))};
 
-    (void)state;
     expect_pod(&dc_pods_with_claims, READER("decant-reader-1", "decant-reader", CLAIM("true")),
                READER("decant-reader-1", "decant-reader", CLAIM("true") ",'isReader':true"));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         expect_pod(&dc_pods_with_claims, others[i], others[i]);
 }
 
-static void a_partial_list_is_no_list(void **state)
+TEST(a_partial_list_is_no_list)
 {
     dc_autojson json_t *body = json_pack("{s[] s{}}", "items", "metadata");
 
-    (void)state;
     assert_non_null(
         dc_get_listed_pods(&(struct dc_answer){.answer = DC_KUBE_DONE, .body = body}));
     assert_null(
@@ -92,16 +83,4 @@ static void a_partial_list_is_no_list(void **state)
     assert_true(
         dc_json_put(json_object_get(body, "metadata"), "continue", json_string("next")));
     assert_null(dc_get_listed_pods(&(struct dc_answer){.answer = DC_KUBE_DONE, .body = body}));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(containers_keep_their_name_and_resources),
-        cmocka_unit_test(pods_without_a_pvc_are_skipped),
-        cmocka_unit_test(only_a_pod_that_cannot_write_is_a_reader),
-        cmocka_unit_test(a_partial_list_is_no_list),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_metrics.c - what all controllers of a process count together. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "runtime/process/metrics.h"
 
 static struct dc_runtime_metrics *begin(void)
@@ -32,13 +27,12 @@ static void expect(struct dc_runtime_metrics *m, const char *line)
         fail_msg("no line %s in\n%s", line, page.data);
 }
 
-static void api_requests_are_counted_by_verb_and_status(void **state)
+TEST(api_requests_are_counted_by_verb_and_status)
 {
     struct dc_runtime_metrics *m = begin();
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "n", "c", NULL};
     const struct dc_kube_ref status = {DC_KUBE_POPULATION, "n", "c", "status"};
 
-    (void)state;
     dc_runtime_metrics_api(m, &(struct dc_kube_exchange){"get", &claim, 200, 2000000});
     dc_runtime_metrics_api(m, &(struct dc_kube_exchange){"get", &claim, 404, 1000000});
     dc_runtime_metrics_api(m, &(struct dc_kube_exchange){"patch", &status, 0, DC_NS_PER_S});
@@ -62,14 +56,13 @@ static void look_at_watches(struct dc_runtime_metrics *m, const struct dc_kube_w
     dc_runtime_metrics_update(m, &api, true);
 }
 
-static void the_first_start_of_a_watch_is_not_a_restart(void **state)
+TEST(the_first_start_of_a_watch_is_not_a_restart)
 {
     const struct dc_kube_watch_stats none = {0},
                                      first = {.lists = 1, .watches = 1, .connected = true},
                                      later = {.lists = 2, .watches = 5};
     struct dc_runtime_metrics *m = begin();
 
-    (void)state;
     look_at_watches(m, &none, NULL);
     look_at_watches(m, &first, &first);
     expect(m, "decant_controller_watch_connected{resource=\"pods\"} 1");
@@ -84,31 +77,13 @@ static void the_first_start_of_a_watch_is_not_a_restart(void **state)
     dc_runtime_metrics_free(m);
 }
 
-/* The series counts as connected only if all its watches are. */
-static void watches_of_one_kind_share_one_series(void **state)
-{
-    const struct dc_kube_watch_stats open = {.lists = 2, .watches = 3, .connected = true},
-                                     lost = {.lists = 1, .watches = 2};
-    struct dc_runtime_metrics *m = begin();
-
-    (void)state;
-    look_at_watches(m, &lost, &open);
-    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 0");
-    look_at_watches(m, &open, &lost);
-    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 0");
-    look_at_watches(m, &open, &open);
-    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 1");
-    expect(m, "decant_controller_watch_restarts_total{resource=\"pods\",how=\"list\"} 2");
-    dc_runtime_metrics_free(m);
-}
-
 #define GAUGE(name_, ...)                                                                \
     {                                                                                    \
         .name = (name_), .help = "h", .kind = DC_METRIC_GAUGE, .labels = { __VA_ARGS__ } \
     }
 #define TOTAL(problem, n) "decant_controller_affected_objects{problem=\"" problem "\"} " #n
 
-static void totals_count_the_named_series_with_a_problem(void **state)
+TEST(totals_count_the_named_series_with_a_problem)
 {
     enum { DEADLINE, SUSPENDED, NOT_READY, KEPT, DAMAGED, N };
     static const struct dc_metric named[N] = {
@@ -123,7 +98,6 @@ static void totals_count_the_named_series_with_a_problem(void **state)
     struct dc_family *f[N];
     struct dc_err err = {0};
 
-    (void)state;
     expect(m, TOTAL("backup_damaged", 0));
     assert_int_equal(dc_metrics_add_all(m->all, named, N, f, &err), 0);
     dc_series_set(dc_series_of(f[DEADLINE], "merger", "late"), now_s - 1);
@@ -150,14 +124,19 @@ static void totals_count_the_named_series_with_a_problem(void **state)
     dc_runtime_metrics_free(m);
 }
 
-int main(void)
+/* The series counts as connected only if all its watches are. */
+TEST(watches_of_one_kind_share_one_series)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(api_requests_are_counted_by_verb_and_status),
-        cmocka_unit_test(the_first_start_of_a_watch_is_not_a_restart),
-        cmocka_unit_test(totals_count_the_named_series_with_a_problem),
-        cmocka_unit_test(watches_of_one_kind_share_one_series),
-    };
+    const struct dc_kube_watch_stats open = {.lists = 2, .watches = 3, .connected = true},
+                                     lost = {.lists = 1, .watches = 2};
+    struct dc_runtime_metrics *m = begin();
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    look_at_watches(m, &lost, &open);
+    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 0");
+    look_at_watches(m, &open, &lost);
+    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 0");
+    look_at_watches(m, &open, &open);
+    expect(m, "decant_controller_watch_connected{resource=\"pods\"} 1");
+    expect(m, "decant_controller_watch_restarts_total{resource=\"pods\",how=\"list\"} 2");
+    dc_runtime_metrics_free(m);
 }

@@ -2,20 +2,15 @@
 /*
  * test_runtime_private_storage.c - which classes share a place, and what proves the opposite.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/storage/private_storage.h"
 
 #define NFS "nfs.csi.k8s.io"
 
-static void class_parameters_show_whether_storage_is_shared(void **state)
+TEST(class_parameters_show_whether_storage_is_shared)
 {
     static const struct {
         const char *driver, *key, *value;
@@ -42,7 +37,6 @@ static void class_parameters_show_whether_storage_is_shared(void **state)
     };
     char why[128];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         json_auto_t *volume = json_object();
         json_auto_t *class = json_pack("{s:s, s:{s:s}}", "provisioner", cases[i].driver,
@@ -60,7 +54,7 @@ static json_t *new_declared(const char *word)
     return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DC_ANNOTATION_PRIVATE, word);
 }
 
-static void block_mode_attachments_and_annotations_show_private_storage(void **state)
+TEST(block_mode_attachments_and_annotations_show_private_storage)
 {
     json_auto_t *yes = new_declared("True"), *no = new_declared("false");
     json_auto_t *block = json_pack("{s:{s:s}}", "spec", "volumeMode", "Block");
@@ -69,7 +63,6 @@ static void block_mode_attachments_and_annotations_show_private_storage(void **s
     json_auto_t *later_class = json_pack("{s:s, s:{s:s}}", "provisioner", NFS, "metadata",
                                          "creationTimestamp", "2026-02-01T00:00:00Z");
 
-    (void)state;
     assert_true(dc_volume_is_private(block, NULL, false));
     assert_true(dc_volume_is_private(plain, NULL, true));
     assert_true(dc_volume_is_private(plain, yes, false));
@@ -86,7 +79,7 @@ static void block_mode_attachments_and_annotations_show_private_storage(void **s
     assert_true(dc_volume_is_private(plain, later_class, false));
 }
 
-static void directories_can_collide_by_name_or_namespace(void **state)
+TEST(directories_can_collide_by_name_or_namespace)
 {
     static const struct {
         const char *name;
@@ -112,7 +105,6 @@ static void directories_can_collide_by_name_or_namespace(void **state)
          "ensureUniqueDirectory", "false", false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         json_auto_t *class =
             json_pack("{ss s{ss ss}}", "provisioner", cases[i].driver, "parameters",
@@ -124,7 +116,7 @@ static void directories_can_collide_by_name_or_namespace(void **state)
     }
 }
 
-static void disks_need_a_file_system_and_an_attachment(void **state)
+TEST(disks_need_a_file_system_and_an_attachment)
 {
     static const struct {
         const char *name;
@@ -139,7 +131,6 @@ static void disks_need_a_file_system_and_an_attachment(void **state)
         {"no file system type", NULL, "ReadWriteOnce", true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         json_auto_t *driver = json_pack("{s{sb}}", "spec", "attachRequired", cases[i].attaches);
@@ -151,7 +142,7 @@ static void disks_need_a_file_system_and_an_attachment(void **state)
     }
 }
 
-static void retained_copies_need_evidence(void **state)
+TEST(retained_copies_need_evidence)
 {
     static const struct {
         const char *name;
@@ -168,7 +159,6 @@ static void retained_copies_need_evidence(void **state)
     json_auto_t *attaches = json_pack("{s{sb}}", "spec", "attachRequired", true);
     json_auto_t *declared = new_declared("true");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         print_message("%s\n", cases[i].name);
         json_auto_t *class =
@@ -178,16 +168,4 @@ static void retained_copies_need_evidence(void **state)
         assert_int_equal(dc_class_may_keep_copies(class, attaches), cases[i].may_keep);
         assert_false(dc_class_may_keep_copies(class, declared));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(class_parameters_show_whether_storage_is_shared),
-        cmocka_unit_test(block_mode_attachments_and_annotations_show_private_storage),
-        cmocka_unit_test(disks_need_a_file_system_and_an_attachment),
-        cmocka_unit_test(retained_copies_need_evidence),
-        cmocka_unit_test(directories_can_collide_by_name_or_namespace)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_restored_objects.c - which recreated objects may run, and how the others end. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -63,7 +64,7 @@ static void run_guard(struct scene *s)
     scene_add(s, s->out.events, "warns");
 }
 
-static void a_recreated_restore_does_not_run_again(void **state)
+TEST(a_recreated_restore_does_not_run_again)
 {
     static const struct scene_case rows[] = {
         {"a new object", "", "o/o"},
@@ -99,11 +100,10 @@ static void a_recreated_restore_does_not_run_again(void **state)
          "removes /metadata/finalizers/0"},
     };
 
-    (void)state;
     scene_check("o.kind=WorkloadRestore ", rows, DC_LEN(rows), run_guard);
 }
 
-static void only_schedules_and_complete_snapshots_continue(void **state)
+TEST(only_schedules_and_complete_snapshots_continue)
 {
     static const struct scene_case rows[] = {
         {"an unfinished snapshot", "", "Failed Ready=False warns"},
@@ -114,11 +114,10 @@ static void only_schedules_and_complete_snapshots_continue(void **state)
          "Terminated Ready=False warns"},
     };
 
-    (void)state;
     scene_check("o.kind=WorkloadSnapshot " RESTORED, rows, DC_LEN(rows), run_guard);
 }
 
-static void an_export_continues_only_with_its_schedule(void **state)
+TEST(an_export_continues_only_with_its_schedule)
 {
     static const struct scene_case rows[] = {
         {"its schedule was recreated too", "", "suspends warns"},
@@ -134,14 +133,13 @@ static void an_export_continues_only_with_its_schedule(void **state)
          "Terminated Ready=False warns"},
     };
 
-    (void)state;
     scene_check("o.kind=VolumeExport " RESTORED
                 "o.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} "
                 "db.kind=WorkloadSnapshot db.spec.schedule=x db" IDENTITY "db/old ",
                 rows, DC_LEN(rows), run_guard);
 }
 
-static void only_a_new_backup_gets_the_default_objects(void **state)
+TEST(only_a_new_backup_gets_the_default_objects)
 {
     static const struct scene_case rows[] = {
         {"a new backup", "", "o/o Services ServiceAccounts ConfigMaps"},
@@ -155,20 +153,7 @@ static void only_a_new_backup_gets_the_default_objects(void **state)
         {"a download", "o.spec.destination=null", "o/o"},
     };
 
-    (void)state;
     scene_check("o.kind=VolumeExport o.metadata.resourceVersion='7' "
                 "o.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} ",
                 rows, DC_LEN(rows), run_guard);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_recreated_restore_does_not_run_again),
-        cmocka_unit_test(only_schedules_and_complete_snapshots_continue),
-        cmocka_unit_test(only_a_new_backup_gets_the_default_objects),
-        cmocka_unit_test(an_export_continues_only_with_its_schedule),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

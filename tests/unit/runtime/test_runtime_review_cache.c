@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* How long the reviews of tokens are remembered, and how often new ones are allowed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/process/review_cache.h"
 
 #define NOW 1000000u
@@ -33,7 +28,7 @@ static unsigned flood(struct dc_review_cache *c, unsigned clients, uint64_t now_
     return reviewed;
 }
 
-static void each_result_expires(void **state)
+TEST(each_result_expires)
 {
     static const struct {
         enum dc_review_result result;
@@ -43,7 +38,6 @@ static void each_result_expires(void **state)
                 {DC_REVIEW_UNAUTHENTICATED, 10000},
                 {DC_REVIEW_FAILED, 10000}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_review_cache c = {0};
 
@@ -56,37 +50,34 @@ static void each_result_expires(void **state)
     }
 }
 
-static void the_latest_review_counts(void **state)
+TEST(the_latest_review_counts)
 {
     static const enum dc_review_result results[] = {
         DC_REVIEW_ALLOWED,   DC_REVIEW_FAILED,  DC_REVIEW_ALLOWED,
         DC_REVIEW_FORBIDDEN, DC_REVIEW_ALLOWED, DC_REVIEW_UNAUTHENTICATED};
     struct dc_review_cache c = {0};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(results); i++) {
         dc_review_cache_add(&c, "a", results[i], NOW);
         assert_int_equal(dc_review_cache_check(&c, "a", "x", NOW), results[i]);
     }
 }
 
-static void one_client_cannot_use_up_the_rate_limit(void **state)
+TEST(one_client_cannot_use_up_the_rate_limit)
 {
     struct dc_review_cache c = {0};
 
-    (void)state;
     assert_int_equal(flood(&c, 1, NOW), 5);
     assert_int_equal(flood(&c, 1, NOW + 999), 0);
     assert_int_equal(flood(&c, 1, NOW + 1000), 1);
     assert_int_equal(dc_review_cache_check(&c, "a", "x", NOW + 1000), DC_REVIEW_NEEDED);
 }
 
-static void many_clients_cannot_lock_out_a_known_scraper(void **state)
+TEST(many_clients_cannot_lock_out_a_known_scraper)
 {
     struct dc_review_cache c = {0};
     uint64_t now_ms = NOW;
 
-    (void)state;
     dc_review_cache_add(&c, "a", DC_REVIEW_ALLOWED, now_ms);
     assert_int_equal(flood(&c, 50, now_ms), 20);
     for (int i = 0; i < 70; i++) {
@@ -99,16 +90,4 @@ static void many_clients_cannot_lock_out_a_known_scraper(void **state)
     now_ms += 10000;
     assert_int_equal(flood(&c, 50, now_ms), 20);
     assert_int_equal(dc_review_cache_check(&c, "a", "x", now_ms), DC_REVIEW_NEEDED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_result_expires),
-        cmocka_unit_test(the_latest_review_counts),
-        cmocka_unit_test(one_client_cannot_use_up_the_rate_limit),
-        cmocka_unit_test(many_clients_cannot_lock_out_a_known_scraper),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_schedule.c - cron expressions: when it is time next, and what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "runtime/schedule/schedule.h"
 
 static int64_t seconds_of(const char *text)
@@ -20,7 +15,7 @@ static int64_t seconds_of(const char *text)
     return ms / 1000;
 }
 
-static void the_next_time_of_each_schedule_is_computed(void **state)
+TEST(the_next_time_of_each_schedule_is_computed)
 {
     /* 2026-01-31 is a Saturday. */
     static const struct {
@@ -66,7 +61,6 @@ static void the_next_time_of_each_schedule_is_computed(void **state)
         {"  ", "2026-01-31T12:00:00Z", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_schedule s;
         struct dc_err err = {0};
@@ -80,7 +74,7 @@ static void the_next_time_of_each_schedule_is_computed(void **state)
     }
 }
 
-static void invalid_schedules_are_rejected_with_their_reason(void **state)
+TEST(invalid_schedules_are_rejected_with_their_reason)
 {
     static const struct {
         const char *schedule, *why;
@@ -112,7 +106,6 @@ static void invalid_schedules_are_rejected_with_their_reason(void **state)
         {"TZ=UTC", "expected five fields"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_schedule s;
         struct dc_err err = {0};
@@ -124,7 +117,7 @@ static void invalid_schedules_are_rejected_with_their_reason(void **state)
     }
 }
 
-static void an_invalid_schedule_is_never_due(void **state)
+TEST(an_invalid_schedule_is_never_due)
 {
     static const struct {
         const char *schedule, *why; /* "" if the schedule is valid. */
@@ -134,7 +127,6 @@ static void an_invalid_schedule_is_never_due(void **state)
         {"", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *object = json_pack("{s{ss}}", "spec", "schedule", rows[i].schedule);
         struct dc_schedule s = {.timed = true, .every_s = 1};
@@ -147,13 +139,12 @@ static void an_invalid_schedule_is_never_due(void **state)
     }
 }
 
-static void due_and_overdue_times_follow_the_schedule(void **state)
+TEST(due_and_overdue_times_follow_the_schedule)
 {
     const int64_t hour = 3600, noon = seconds_of("2026-01-31T12:00:00Z");
     struct dc_schedule hourly, monthly;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_schedule_parse("@hourly", &hourly, &err), 0);
     assert_int_equal(dc_schedule_parse("@monthly", &monthly, &err), 0);
     assert_int_equal(dc_schedule_due(&hourly, noon, noon + 5), noon + hour);
@@ -176,7 +167,7 @@ static int read_in_zone(const char *schedule, const char *zone, struct dc_schedu
 }
 
 /* Berlin skips from 02:00 to 03:00 on 29 March, and repeats that hour on 25 October; both at 01:00 UTC. */
-static void daylight_saving_loses_and_doubles_no_run(void **state)
+TEST(daylight_saving_loses_and_doubles_no_run)
 {
     static const struct {
         const char *schedule, *zone, *runs[4];
@@ -205,7 +196,6 @@ static void daylight_saving_loses_and_doubles_no_run(void **state)
     struct dc_err err = {0};
     struct dc_schedule s;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_int_equal(read_in_zone(rows[i].schedule, rows[i].zone, &s, &err), 0);
         for (size_t k = 1; k < DC_LEN(rows[i].runs) && rows[i].runs[k]; k++)
@@ -218,16 +208,4 @@ static void daylight_saving_loses_and_doubles_no_run(void **state)
     assert_int_equal(read_in_zone("@daily", "Europe/Atlantis", &s, &err), -1);
     assert_non_null(strstr(err.msg, "spec.timeZone: unknown time zone"));
     assert_int_equal(dc_schedule_next(&s, 0), DC_SCHEDULE_NEVER);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_next_time_of_each_schedule_is_computed),
-        cmocka_unit_test(invalid_schedules_are_rejected_with_their_reason),
-        cmocka_unit_test(an_invalid_schedule_is_never_due),
-        cmocka_unit_test(due_and_overdue_times_follow_the_schedule),
-        cmocka_unit_test(daylight_saving_loses_and_doubles_no_run)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

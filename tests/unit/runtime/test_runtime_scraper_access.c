@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A scraper is admitted only if both reviews say so. */
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/process/scraper_access.h"
 #include "unit/kube/kube_fixture.h"
 
@@ -78,7 +73,7 @@ static int authorize(struct scrape *s, const char *token)
     return s->status;
 }
 
-static void only_two_positive_reviews_admit_a_token(void **state)
+TEST(only_two_positive_reviews_admit_a_token)
 {
     static const struct {
         const char *token;
@@ -97,7 +92,6 @@ static void only_two_positive_reviews_admit_a_token(void **state)
         {"\xff", 401, 0, {ANN}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct scrape s;
 
@@ -110,12 +104,11 @@ static void only_two_positive_reviews_admit_a_token(void **state)
 }
 
 /* The scripted server records a request's body in front of the next request's headers. */
-static void each_token_is_reviewed_for_the_metrics_url(void **state)
+TEST(each_token_is_reviewed_for_the_metrics_url)
 {
     static const struct t_reply script[] = {ANN, STATUS("\"allowed\":true"), STATUS("")};
     struct scrape s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     assert_int_equal(authorize(&s, "first"), 200);
     assert_int_equal(authorize(&s, "second"), 401);
@@ -128,12 +121,11 @@ static void each_token_is_reviewed_for_the_metrics_url(void **state)
     end(&s);
 }
 
-static void shutdown_refuses_a_token_that_is_being_reviewed(void **state)
+TEST(shutdown_refuses_a_token_that_is_being_reviewed)
 {
     static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
     struct scrape s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     start_request(&s, "t");
     while (t_server_requests(s.fx.server) == 0 && s.status == 0)
@@ -142,15 +134,4 @@ static void shutdown_refuses_a_token_that_is_being_reviewed(void **state)
     assert_int_equal(pthread_join(s.thread, NULL), 0);
     assert_int_equal(s.status, 503);
     end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_two_positive_reviews_admit_a_token),
-        cmocka_unit_test(each_token_is_reviewed_for_the_metrics_url),
-        cmocka_unit_test(shutdown_refuses_a_token_that_is_being_reviewed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_settings.c - the options of a program of controllers, theirs among them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/process/settings.h"
 
 struct own_settings {
@@ -32,7 +27,7 @@ static int check_options(const void *settings, struct dc_err *err)
 static const struct dc_controller one = {
     .name = "one", .options = options, .check_options = check_options};
 
-static void common_and_controller_options_are_parsed(void **state)
+TEST(common_and_controller_options_are_parsed)
 {
     static const struct {
         const char *argv[3];
@@ -53,7 +48,6 @@ static void common_and_controller_options_are_parsed(void **state)
         {{"--help"}, DC_OPTS_EXIT_OK, 0, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *argv[4] = {(char[]){"program"}};
         struct dc_settings s;
@@ -75,12 +69,4 @@ static void common_and_controller_options_are_parsed(void **state)
         while (--argc > 0)
             free(argv[argc]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(common_and_controller_options_are_parsed)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,11 +3,6 @@
  * sandbox/test_sandbox.c - fills in a sandboxed process, and what the sandbox forbids. This
  * program also runs as the child.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +13,6 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/system/files.h"
@@ -28,6 +22,7 @@
 #include "lib/http_server.h"
 #include "lib/skip.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 #include "location/source_kinds.h"
 #include "net/address_policy.h"
 #include "net/loop.h"
@@ -173,11 +168,58 @@ static void assert_nobody_came(int listener)
 
 /* --- What works --- */
 
-static void sandboxed_fill_works_with_each_engine(void **state)
+/* A missing feature is logged only once, so the three tests that check for that come first. */
+TEST_WITH(strict_filter_ends_the_child, set_up, tear_down)
+{
+    char number[16];
+
+    snprintf(number, sizeof number, "%d", (int)getpid());
+    const struct dc_fill_spec spec = fault_of("process", number);
+    assert_int_equal(setenv("DECANT_STRICT_FILTER", "1", 1), 0);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
+    assert_int_equal(unsetenv("DECANT_STRICT_FILTER"), 0);
+    assert_ends(&r, DC_INTERNAL, "no result");
+    assert_non_null(strstr(logged, "the seccomp filter denied system call"));
+}
+
+TEST_WITH(landlock_applies_without_seccomp, set_up, tear_down)
+{
+    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
+    struct dc_err err = {0};
+    unsigned now;
+
+    assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
+    assert_int_equal(dc_sandbox_check(&usual, &now, &err), 0);
+    assert_int_equal(now, missing | 1u << DC_SANDBOX_SECCOMP);
+    assert_non_null(strstr(logged, "seccomp"));
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
+    assert_ends(&r, DC_INTERNAL, "seccomp");
+    assert_int_equal(access(target, F_OK), -1);
+    if (!lacks(DC_SANDBOX_LANDLOCK))
+        assert_stopped(fault_of("open", other));
+}
+
+TEST_WITH(fill_runs_in_process_if_no_child_can_exist, set_up, tear_down)
+{
+    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
+
+    spawn_fails = ENOENT;
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
+    assert_non_null(strstr(logged, "missing=process,"));
+    struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
+    assert_ends(&r, DC_INTERNAL, "process");
+
+    spawn_fails = EAGAIN; /* this is temporary, and no reason to run without a sandbox */
+    r = run_fill(DC_SANDBOXING_AUTO, &spec);
+    assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
+    assert_fills(DC_SANDBOXING_OFF, &spec);
+}
+
+TEST_WITH(sandboxed_fill_works_with_each_engine, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
-    (void)state;
     spec.verify = true;
     spec.checksum = "sha256";
     assert_fills(DC_SANDBOXING_AUTO, &spec);
@@ -186,13 +228,12 @@ static void sandboxed_fill_works_with_each_engine(void **state)
     assert_fills(DC_SANDBOXING_AUTO, &spec);
 }
 
-static void probe_runs_in_a_sandbox(void **state)
+TEST_WITH(probe_runs_in_a_sandbox, set_up, tear_down)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = source};
     struct run r = {0};
     const struct dc_probe_events events = {on_probed, &r};
 
-    (void)state;
     assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
     for (int i = 0; i < 2; i++) {
         assert_int_equal(
@@ -206,13 +247,12 @@ static void probe_runs_in_a_sandbox(void **state)
     assert_int_equal(r.info.virtual_bytes, sizeof image);
 }
 
-static void an_inspection_cannot_write(void **state)
+TEST_WITH(an_inspection_cannot_write, set_up, tear_down)
 {
     const struct dc_source_spec spec = fault_of("write", "").source;
     struct run r = {0};
     const struct dc_probe_events events = {on_probed, &r};
 
-    (void)state;
     assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
     assert_int_equal(
         dc_sandboxed_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
@@ -220,7 +260,7 @@ static void an_inspection_cannot_write(void **state)
     assert_ends(&r, DC_DENIED, FAULT_STOPPED);
 }
 
-static void download_connects_through_the_parent(void **state)
+TEST_WITH(download_connects_through_the_parent, set_up, tear_down)
 {
     static const char *const loopback[] = {"127.0.0.0/8", NULL};
     static const char *const machine[] = {DC_ADDRESSES_MACHINE, NULL};
@@ -229,7 +269,6 @@ static void download_connects_through_the_parent(void **state)
     char url[64], proxy[64];
     struct dc_fill_spec spec = spec_of(DC_SOURCE_HTTP, url);
 
-    (void)state;
     (void)snprintf(url, sizeof url, "%s", t_server_url(server, "/disk"));
     assert_fills(DC_SANDBOXING_AUTO, &spec);
     spec.source.deny = machine;
@@ -250,11 +289,10 @@ static void download_connects_through_the_parent(void **state)
     t_server_stop(server);
 }
 
-static void ca_bundle_and_directory_are_combined(void **state)
+TEST_WITH(ca_bundle_and_directory_are_combined, set_up, tear_down)
 {
     char bundle[PATH_BYTES], path[PATH_BYTES], text[64] = "";
 
-    (void)state;
     put_file(path_of("bundle", bundle), "one\ntwo\n", 8);
     put_file(path_of("0123abcd.0", path), "two\n", 4);
     put_file(path_of("0123abcd.1", path), "three\n", 6);
@@ -266,13 +304,12 @@ static void ca_bundle_and_directory_are_combined(void **state)
     assert_string_equal(text, "one\ntwo\n\nthree\n\n");
 }
 
-static void child_reads_an_image_that_the_node_pulled(void **state)
+TEST_WITH(child_reads_an_image_that_the_node_pulled, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_MOUNTED_IMAGE, "docker://registry.test/a:1");
     dc_autoclose int root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
     char path[PATH_BYTES];
 
-    (void)state;
     spec.source.fd = root;
     assert_int_equal(mkdir(path_of("disk", path), 0700), 0);
     const struct run empty = run_fill(DC_SANDBOXING_AUTO, &spec);
@@ -318,7 +355,7 @@ static uint64_t send_up_to(struct run *r, struct dc_push_source *in, uint64_t en
     return first;
 }
 
-static void killed_upload_resumes(void **state)
+TEST_WITH(killed_upload_resumes, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_INLET, "ns/upload");
     struct dc_push_source_state s;
@@ -326,7 +363,6 @@ static void killed_upload_resumes(void **state)
     char journal[PATH_BYTES];
     struct run r;
 
-    (void)state;
     spec.journal_path = path_of("journal", journal);
     spec.source.inlet = new_inlet();
     start_fill(&r, DC_SANDBOXING_AUTO, &spec);
@@ -367,11 +403,10 @@ static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind k
 }
 
 /* This includes error kinds that the parent would not accept from a child. */
-static void senders_error_kind_is_preserved(void **state)
+TEST_WITH(senders_error_kind_is_preserved, set_up, tear_down)
 {
     static const enum dc_err_kind kinds[] = {DC_CHANGED, DC_FENCED, DC_CANCELLED};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         const struct run r = run_failed_upload(spec_of(DC_SOURCE_INLET, "ns/upload"), kinds[i]);
 
@@ -379,11 +414,10 @@ static void senders_error_kind_is_preserved(void **state)
     }
 }
 
-static void invalid_pull_requests_end_the_child(void **state)
+TEST_WITH(invalid_pull_requests_end_the_child, set_up, tear_down)
 {
     struct run r = run_failed_upload(fault_of("inlet", "again"), DC_CHANGED);
 
-    (void)state;
     assert_ends(&r, DC_INTERNAL, "an invalid message");
     r = run_failed_upload(fault_of("inlet", "nothing"), DC_CHANGED);
     assert_ends(&r, DC_INTERNAL, "an invalid message");
@@ -403,7 +437,7 @@ static struct dc_fill_spec into_directory(struct dc_fill_spec spec)
     return spec;
 }
 
-static void child_restores_the_attributes_of_a_backup(void **state)
+TEST_WITH(child_restores_the_attributes_of_a_backup, set_up, tear_down)
 {
     static const char name[] = "trusted.overlay.opaque";
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
@@ -411,7 +445,6 @@ static void child_restores_the_attributes_of_a_backup(void **state)
     struct t_tar tar = {0};
     struct stat st;
 
-    (void)state;
     if (geteuid() != 0 || setxattr(dir, name, "y", 1, 0) != 0)
         skip_without("CAP_SYS_ADMIN");
     t_tar_pax(&tar, "SCHILY.xattr.trusted.overlay.opaque", "y", 1);
@@ -447,22 +480,20 @@ static void child_restores_the_attributes_of_a_backup(void **state)
                 0);
 }
 
-static void missing_directory_is_reported(void **state)
+TEST_WITH(missing_directory_is_reported, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
 
-    (void)state;
     spec.target = DC_TARGET_DIRECTORY;
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_NOT_FOUND, target);
 }
 
-static void child_reaches_nothing_outside_its_directory(void **state)
+TEST_WITH(child_reaches_nothing_outside_its_directory, set_up, tear_down)
 {
     struct dc_fill_spec spec;
     struct stat before, after;
 
-    (void)state;
     if (geteuid() != 0 || lacks(DC_SANDBOX_DIRECTORY))
         skip_without("root");
     assert_int_equal(stat(other, &before), 0);
@@ -484,11 +515,10 @@ static void child_reaches_nothing_outside_its_directory(void **state)
 
 /* --- What is stopped --- */
 
-static void child_cannot_open_other_files(void **state)
+TEST_WITH(child_cannot_open_other_files, set_up, tear_down)
 {
     char path[PATH_BYTES];
 
-    (void)state;
     assert_stopped(fault_of("file", other));
     assert_stopped(fault_of("ask", path_of("images/../other-volume", path)));
     assert_int_equal(symlink(other, path_of("images/link", path)), 0);
@@ -497,7 +527,7 @@ static void child_cannot_open_other_files(void **state)
     assert_stopped(fault_of("ask", path));
 }
 
-static void child_cannot_reach_other_sockets(void **state)
+TEST_WITH(child_cannot_reach_other_sockets, set_up, tear_down)
 {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     char port[8], closed[8], ports[16], proxy[32];
@@ -505,7 +535,6 @@ static void child_cannot_reach_other_sockets(void **state)
     dc_autoclose int local = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     struct dc_fill_spec spec = fault_of("port", port);
 
-    (void)state;
     (void)nobody;         /* keeps its port */
     assert_stopped(spec); /* a file needs no network */
     spec.source.kind = DC_SOURCE_HTTP;
@@ -531,12 +560,11 @@ static void child_cannot_reach_other_sockets(void **state)
 }
 
 /* The process runs as the same user as the child. */
-static void child_cannot_reach_other_processes(void **state)
+TEST_WITH(child_cannot_reach_other_processes, set_up, tear_down)
 {
     int ready[2];
     char number[16];
 
-    (void)state;
     assert_int_equal(pipe2(ready, O_CLOEXEC), 0);
     const pid_t pid = fork();
     if (pid == 0) {
@@ -556,15 +584,13 @@ static void child_cannot_reach_other_processes(void **state)
     assert_ends(&r, DC_DENIED, FAULT_STOPPED);
 }
 
-static void ring_reaches_only_the_target(void **state)
+TEST_WITH(ring_reaches_only_the_target, set_up, tear_down)
 {
-    (void)state;
     assert_stopped(fault_of("ring", other));
 }
 
-static void memory_and_descriptors_are_limited(void **state)
+TEST_WITH(memory_and_descriptors_are_limited, set_up, tear_down)
 {
-    (void)state;
     assert_stopped(fault_of("much", ""));
     /* The address space limit would not count what a child appends to a memfd. */
     dc_autoclose int fd = sandbox_create_memfd("job", 3);
@@ -572,12 +598,11 @@ static void memory_and_descriptors_are_limited(void **state)
     assert_true(ftruncate(fd, DC_MIB) < 0 && errno == EPERM);
 }
 
-static void child_has_no_privileges_and_inherits_nothing(void **state)
+TEST_WITH(child_has_no_privileges_and_inherits_nothing, set_up, tear_down)
 {
     dc_autoclose int inherited = fcntl(STDERR_FILENO, F_DUPFD, 100);
     char number[16];
 
-    (void)state;
     if (lacks(DC_SANDBOX_USER))
         skip_without("root");
     (void)snprintf(number, sizeof number, "%d", inherited);
@@ -586,82 +611,16 @@ static void child_has_no_privileges_and_inherits_nothing(void **state)
     assert_stopped(fault_of("rights", number));
 }
 
-static void strict_filter_ends_the_child(void **state)
-{
-    char number[16];
-
-    (void)state;
-    snprintf(number, sizeof number, "%d", (int)getpid());
-    const struct dc_fill_spec spec = fault_of("process", number);
-    assert_int_equal(setenv("DECANT_STRICT_FILTER", "1", 1), 0);
-    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_int_equal(unsetenv("DECANT_STRICT_FILTER"), 0);
-    assert_ends(&r, DC_INTERNAL, "no result");
-    assert_non_null(strstr(logged, "the seccomp filter denied system call"));
-}
-
 /* --- Missing kernel features --- */
-
-static void landlock_applies_without_seccomp(void **state)
-{
-    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
-    struct dc_err err = {0};
-    unsigned now;
-
-    (void)state;
-    assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
-    assert_int_equal(dc_sandbox_check(&usual, &now, &err), 0);
-    assert_int_equal(now, missing | 1u << DC_SANDBOX_SECCOMP);
-    assert_non_null(strstr(logged, "seccomp"));
-    assert_fills(DC_SANDBOXING_AUTO, &spec);
-    const struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
-    assert_ends(&r, DC_INTERNAL, "seccomp");
-    assert_int_equal(access(target, F_OK), -1);
-    if (!lacks(DC_SANDBOX_LANDLOCK))
-        assert_stopped(fault_of("open", other));
-}
-
-static void fill_runs_in_process_if_no_child_can_exist(void **state)
-{
-    const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
-
-    (void)state;
-    spawn_fails = ENOENT;
-    assert_fills(DC_SANDBOXING_AUTO, &spec);
-    assert_non_null(strstr(logged, "missing=process,"));
-    struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
-    assert_ends(&r, DC_INTERNAL, "process");
-
-    spawn_fails = EAGAIN; /* this is temporary, and no reason to run without a sandbox */
-    r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    assert_ends(&r, DC_INTERNAL, "as a sandboxed process");
-    assert_fills(DC_SANDBOXING_OFF, &spec);
-}
 
 /* --- A child that goes wrong --- */
 
-static void job_of_another_version_is_refused(void **state)
-{
-    struct sandbox_job job = {.spec = spec_of(DC_SOURCE_FILE, source)}, taken = {0};
-    struct dc_err err = {0};
-    char *bytes;
-    size_t len;
-
-    (void)state;
-    assert_int_equal(sandbox_job_pack(&job, &bytes, &len, &err), 0);
-    bytes[0]++;
-    assert_int_equal(sandbox_job_unpack(bytes, len, &taken, &err), -1);
-    assert_non_null(strstr(err.msg, "version"));
-    sandbox_job_done(&taken);
-}
-
-static void invalid_messages_end_the_child(void **state)
+TEST_WITH(invalid_messages_end_the_child, set_up, tear_down)
 {
     static const char *const wrong[] = {"success", "short",     "type",   "ready",
                                         "journal", "endless",   "engine", "kind",
                                         "pull",    "attribute", "disk",   "job"};
 
-    (void)state;
     assert_stopped(fault_of("message", "right"));
     for (size_t i = 0; i < DC_LEN(wrong); i++) {
         const struct dc_fill_spec spec = fault_of("message", wrong[i]);
@@ -671,24 +630,36 @@ static void invalid_messages_end_the_child(void **state)
     }
 }
 
-static void crash_is_reported_and_its_output_escaped(void **state)
+TEST_WITH(job_of_another_version_is_refused, set_up, tear_down)
+{
+    struct sandbox_job job = {.spec = spec_of(DC_SOURCE_FILE, source)}, taken = {0};
+    struct dc_err err = {0};
+    char *bytes;
+    size_t len;
+
+    assert_int_equal(sandbox_job_pack(&job, &bytes, &len, &err), 0);
+    bytes[0]++;
+    assert_int_equal(sandbox_job_unpack(bytes, len, &taken, &err), -1);
+    assert_non_null(strstr(err.msg, "version"));
+    sandbox_job_done(&taken);
+}
+
+TEST_WITH(crash_is_reported_and_its_output_escaped, set_up, tear_down)
 {
     const struct dc_fill_spec spec = fault_of("crash", "last\x1b words\nlevel=error");
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
-    (void)state;
     assert_ends(&r, DC_INTERNAL, "crashed (Aborted)");
     assert_false(r.progress.touched);
     assert_non_null(strstr(logged, "text=\"last\\x1b words\"\n"));
     assert_non_null(strstr(logged, "text=\"level=error\"\n"));
 }
 
-static void hanging_child_is_ended(void **state)
+TEST_WITH(hanging_child_is_ended, set_up, tear_down)
 {
     const struct dc_fill_spec spec = fault_of("hang", "");
     struct run r;
 
-    (void)state;
     hurries = true;
     r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_INTERNAL, "did not respond");
@@ -731,53 +702,19 @@ static void resumes_after(bool kills)
     t_server_stop(server);
 }
 
-static void killed_fill_resumes(void **state)
+TEST_WITH(killed_fill_resumes, set_up, tear_down)
 {
-    (void)state;
     resumes_after(true);
 }
 
-static void cancelled_fill_resumes(void **state)
+TEST_WITH(cancelled_fill_resumes, set_up, tear_down)
 {
-    (void)state;
     resumes_after(false);
 }
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(int argc, char **argv)
 {
     static const struct dc_log_writer writer = {.line = keep_line};
-    /* A missing feature is logged only once, so the tests that check for that come first. */
-    const struct CMUnitTest tests[] = {
-        TEST(strict_filter_ends_the_child),
-        TEST(landlock_applies_without_seccomp),
-        TEST(fill_runs_in_process_if_no_child_can_exist),
-        TEST(sandboxed_fill_works_with_each_engine),
-        TEST(probe_runs_in_a_sandbox),
-        TEST(an_inspection_cannot_write),
-        TEST(download_connects_through_the_parent),
-        TEST(ca_bundle_and_directory_are_combined),
-        TEST(child_reads_an_image_that_the_node_pulled),
-        TEST(killed_upload_resumes),
-        TEST(senders_error_kind_is_preserved),
-        TEST(invalid_pull_requests_end_the_child),
-        TEST(child_restores_the_attributes_of_a_backup),
-        TEST(missing_directory_is_reported),
-        TEST(child_reaches_nothing_outside_its_directory),
-        TEST(child_cannot_open_other_files),
-        TEST(child_cannot_reach_other_sockets),
-        TEST(child_cannot_reach_other_processes),
-        TEST(ring_reaches_only_the_target),
-        TEST(memory_and_descriptors_are_limited),
-        TEST(child_has_no_privileges_and_inherits_nothing),
-        TEST(invalid_messages_end_the_child),
-        TEST(job_of_another_version_is_refused),
-        TEST(crash_is_reported_and_its_output_escaped),
-        TEST(hanging_child_is_ended),
-        TEST(killed_fill_resumes),
-        TEST(cancelled_fill_resumes),
-    };
     struct dc_err err = {0};
 
     dc_sandboxed_main(argc, argv, NULL);
@@ -790,5 +727,5 @@ int main(int argc, char **argv)
         return 1;
     }
     dc_log_to(&writer);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

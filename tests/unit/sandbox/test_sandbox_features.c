@@ -3,19 +3,14 @@
  * sandbox/test_sandbox_features.c - jobs that must not run without a sandbox. This program also
  * runs as the child.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <cmocka.h>
 
 #include "base/err.h"
+#include "lib/test.h"
 #include "location/source_kinds.h"
 #include "unit/sandbox/faults.h"
 #include "unit/sandbox/run.h"
@@ -37,12 +32,11 @@ static struct dc_err expect_refusal(enum dc_sandboxing mode, const struct dc_fil
     return r.err;
 }
 
-static void agent_parses_nothing_without_seccomp(void **state)
+TEST(agent_parses_nothing_without_seccomp)
 {
     const struct dc_sandbox_options agent = {.mode = DC_SANDBOXING_ESSENTIAL},
                                     worker = {.mode = DC_SANDBOXING_AUTO};
 
-    (void)state;
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
     const struct dc_err err =
         expect_refusal(agent.mode, &of_file, DC_INTERNAL, "missing: seccomp");
@@ -53,11 +47,10 @@ static void agent_parses_nothing_without_seccomp(void **state)
     assert_int_equal(dc_sandbox_find_refusal(&agent), 0);
 }
 
-static void no_kind_or_field_of_a_source_avoids_the_sandbox(void **state)
+TEST(no_kind_or_field_of_a_source_avoids_the_sandbox)
 {
     struct dc_fill_spec spec = of_file;
 
-    (void)state;
     spawn_fails = EAGAIN;
     spec.source.service_namespace = "team";
     for (spec.source.kind = 0; dc_source_has_trait(&spec.source, ~0u); spec.source.kind++)
@@ -70,16 +63,11 @@ static void no_kind_or_field_of_a_source_avoids_the_sandbox(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(agent_parses_nothing_without_seccomp),
-        cmocka_unit_test(no_kind_or_field_of_a_source_avoids_the_sandbox),
-    };
-
     dc_sandboxed_main(argc, argv, NULL);
     if (!mkdtemp(dir))
         return 1;
     (void)snprintf(target, sizeof target, "%s/target", dir);
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = t_run_tests(NULL, NULL);
     (void)unlink(target);
     (void)rmdir(dir);
     return failed;

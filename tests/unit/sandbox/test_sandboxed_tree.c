@@ -3,11 +3,6 @@
  * sandbox/test_sandboxed_tree.c - reading a volume's files in a sandboxed process, and what the
  * sandbox forbids. This program also runs as the child.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -19,7 +14,6 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
-#include <cmocka.h>
 
 #include "archive/spool.h"
 #include "base/num.h"
@@ -30,6 +24,7 @@
 #include "export/tree_stream.h"
 #include "lib/dir_fixture.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "sandbox/sandbox.h"
 #include "unit/sandbox/tree_faults.h"
 
@@ -204,7 +199,7 @@ static void assert_same_file(struct dc_tree_reader *own, struct dc_tree_reader *
 /*
  * Backup chains and resumed downloads must continue when the agent's sandbox setting changes.
  */
-static void sandboxed_reader_gives_the_same_bytes(void **state)
+TEST_WITH(sandboxed_reader_gives_the_same_bytes, set_up, tear_down)
 {
     static const char *const paths[] = {"", "file", "sub", "out", "up/other", "none"};
     const bool is_root = add_what_root_can();
@@ -212,7 +207,6 @@ static void sandboxed_reader_gives_the_same_bytes(void **state)
     struct dc_tree_cuts a, b;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_not_equal(child, 0);
     assert_non_null(
         strstr(other.content.left_out, is_root ? "trusted.other of file" : "sockets (1)"));
@@ -243,13 +237,12 @@ static int pack_volume(const struct dc_tree_opener *opener, size_t most, struct 
     return dc_tree_stream_end(s, err);
 }
 
-static void sandboxed_packer_gives_the_same_bytes(void **state)
+TEST_WITH(sandboxed_packer_gives_the_same_bytes, set_up, tear_down)
 {
     dc_autobuf struct dc_buf own = DC_BUF(DC_GIB), other = DC_BUF(DC_GIB),
                              part = DC_BUF(DC_GIB);
     struct dc_err err = {0};
 
-    (void)state;
     (void)add_what_root_can();
     assert_int_equal(pack_volume(NULL, SIZE_MAX, &own, &err), 0);
     assert_int_equal(pack_volume(&confined, SIZE_MAX, &other, &err), 0);
@@ -258,13 +251,12 @@ static void sandboxed_packer_gives_the_same_bytes(void **state)
     assert_int_equal(pack_volume(&confined, 1, &part, &err), 0);
 }
 
-static void long_lists_go_to_the_spill_directory(void **state)
+TEST_WITH(long_lists_go_to_the_spill_directory, set_up, tear_down)
 {
     dc_autoclose int top = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct dc_export_disk d;
     struct dc_err err = {0};
 
-    (void)state;
     assert_true(linkat(top, "file", top, "file2", 0) == 0 &&
                 linkat(top, "fifo", top, "fifo2", 0) == 0);
     for (int is_sandboxed = 0; is_sandboxed < 2; is_sandboxed++) {
@@ -283,12 +275,11 @@ static void long_lists_go_to_the_spill_directory(void **state)
     assert_true(err.kind == DC_EXHAUSTED && err.sys == ENOENT);
 }
 
-static void disk_needs_no_child_once_it_is_found(void **state)
+TEST_WITH(disk_needs_no_child_once_it_is_found, set_up, tear_down)
 {
     struct dc_export_disk found;
     struct dc_err err = {0};
 
-    (void)state;
     put_file("volume/sub/disk.img", 512, 0);
     memcpy(volume, path_of("volume/sub"), sizeof volume);
     assert_int_equal(dc_export_disk_open_image(volume, &confined, NULL, &found, &err), 0);
@@ -328,9 +319,8 @@ static void assert_fault(const char *name, enum dc_err_kind kind, const char *te
     dc_export_disk_close(&d);
 }
 
-static void reads_nothing_else_and_writes_nothing(void **state)
+TEST_WITH(reads_nothing_else_and_writes_nothing, set_up, tear_down)
 {
-    (void)state;
     assert_fault("write", DC_DENIED, TREE_STOPPED);
     assert_fault("more", DC_DENIED, TREE_STOPPED);
     if (missing & 1u << DC_SANDBOX_LANDLOCK)
@@ -341,30 +331,27 @@ static void reads_nothing_else_and_writes_nothing(void **state)
     assert_fault("write", DC_DENIED, TREE_STOPPED);
 }
 
-static void has_no_devices_and_no_secrets_of_the_storage(void **state)
+TEST_WITH(has_no_devices_and_no_secrets_of_the_storage, set_up, tear_down)
 {
-    (void)state;
     if (!add_what_root_can())
         skip_without("root");
     assert_fault("privileges", DC_DENIED, TREE_STOPPED);
 }
 
-static void invalid_responses_end_the_child(void **state)
+TEST_WITH(invalid_responses_end_the_child, set_up, tear_down)
 {
     static const char *const wrong[] = {"spill", "output", "cancel", "long",   "version",
                                         "large", "short",  "pieces", "endless"};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(wrong); i++)
         assert_fault(wrong[i], DC_INTERNAL, "an invalid message");
 }
 
-static void crash_and_hang_end_the_reader(void **state)
+TEST_WITH(crash_and_hang_end_the_reader, set_up, tear_down)
 {
     dc_autobuf struct dc_buf bytes = DC_BUF(DC_GIB);
     struct dc_err err = {0};
 
-    (void)state;
     assert_fault("crash", DC_INTERNAL, "crashed (Aborted)");
     assert_int_equal(pack_volume(&confined, SIZE_MAX, &bytes, &err), -1);
     assert_error(&err, DC_INTERNAL, "crashed (Aborted)");
@@ -374,25 +361,23 @@ static void crash_and_hang_end_the_reader(void **state)
                      0); /* its owner does not wait for it */
 }
 
-static void kill_between_calls_is_noticed(void **state)
+TEST_WITH(kill_between_calls_is_noticed, set_up, tear_down)
 {
     struct dc_export_disk d = open_volume(&confined);
     struct dc_err err = {0};
     char byte;
 
-    (void)state;
     assert_int_equal(kill(child, SIGKILL), 0);
     assert_int_equal(dc_export_disk_read(&d, 0, &byte, 1, &err), -1);
     assert_error(&err, DC_INTERNAL, "was killed");
     dc_export_disk_close(&d);
 }
 
-static void missing_parts_are_refused_if_all_are_required(void **state)
+TEST_WITH(missing_parts_are_refused_if_all_are_required, set_up, tear_down)
 {
     struct dc_export_disk d;
     struct dc_err err = {0};
 
-    (void)state;
     spawn_fails = ENOENT;
     d = open_volume(&confined);
     dc_export_disk_close(&d);
@@ -406,22 +391,8 @@ static void missing_parts_are_refused_if_all_are_required(void **state)
     assert_error(&err, DC_INTERNAL, "seccomp");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(sandboxed_reader_gives_the_same_bytes),
-        TEST(sandboxed_packer_gives_the_same_bytes),
-        TEST(long_lists_go_to_the_spill_directory),
-        TEST(disk_needs_no_child_once_it_is_found),
-        TEST(reads_nothing_else_and_writes_nothing),
-        TEST(has_no_devices_and_no_secrets_of_the_storage),
-        TEST(invalid_responses_end_the_child),
-        TEST(crash_and_hang_end_the_reader),
-        TEST(kill_between_calls_is_noticed),
-        TEST(missing_parts_are_refused_if_all_are_required),
-    };
     struct dc_err err = {0};
 
     dc_sandboxed_main(argc, argv, NULL);
@@ -430,5 +401,5 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "no child: %s\n", err.msg);
         return 1;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -3,11 +3,6 @@
  * sandbox/test_shared_child.c - fills that share a download, and so a child. This program also
  * runs as the child.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,7 +10,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/system/files.h"
@@ -24,6 +18,7 @@
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "net/loop.h"
 #include "sandbox/messages.h"
 #include "unit/sandbox/faults.h"
@@ -130,9 +125,8 @@ static void assert_filled(unsigned from, unsigned to)
     }
 }
 
-static void one_child_downloads_once(void **state)
+TEST_WITH(one_child_downloads_once, set_up, tear_down)
 {
-    (void)state;
     start_and_hold(3);
     start_one(3, spec_of(3)); /* it has missed most */
     await_checkpoint(3);
@@ -143,9 +137,8 @@ static void one_child_downloads_once(void **state)
     assert_string_equal(fills[3].run.progress.shared_with, "fill-0");
 }
 
-static void full_child_takes_no_more(void **state)
+TEST_WITH(full_child_takes_no_more, set_up, tear_down)
 {
-    (void)state;
     start_and_hold(SANDBOX_JOBS_MAX);
     /* Not earlier: it could take all that the server sends before it holds back. */
     start_one(SANDBOX_JOBS_MAX, spec_of(SANDBOX_JOBS_MAX));
@@ -153,11 +146,10 @@ static void full_child_takes_no_more(void **state)
     assert_int_equal(children, 2);
 }
 
-static void other_credentials_get_another_child(void **state)
+TEST_WITH(other_credentials_get_another_child, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(1);
 
-    (void)state;
     spec.source.user = "somebody";
     spec.source.password = "secret";
     start_one(0, spec_of(0));
@@ -166,11 +158,10 @@ static void other_credentials_get_another_child(void **state)
     assert_int_equal(children, 2);
 }
 
-static void failed_fill_does_not_affect_the_others(void **state)
+TEST_WITH(failed_fill_does_not_affect_the_others, set_up, tear_down)
 {
     struct dc_fill_spec small = spec_of(3), wrong = spec_of(4);
 
-    (void)state;
     start_and_hold(3);
     small.max_bytes = DC_MIB;
     start_one(3, small);
@@ -190,9 +181,8 @@ static void failed_fill_does_not_affect_the_others(void **state)
     assert_int_equal(children, 1);
 }
 
-static void kill_ends_all_and_each_resumes(void **state)
+TEST_WITH(kill_ends_all_and_each_resumes, set_up, tear_down)
 {
-    (void)state;
     start_and_hold(3);
     assert_int_equal(kill(last_child, SIGKILL), 0);
     for (unsigned i = 0; i < 3; i++)
@@ -205,9 +195,8 @@ static void kill_ends_all_and_each_resumes(void **state)
 }
 
 /* Else the volume would go to its user while the parser can still read and write it. */
-static void child_that_keeps_a_target_is_killed(void **state)
+TEST_WITH(child_that_keeps_a_target_is_killed, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(setenv(FAULT_KEEPS_TARGET, "1", 1), 0);
     start_and_hold(2);
     const pid_t child = last_child;
@@ -217,9 +206,8 @@ static void child_that_keeps_a_target_is_killed(void **state)
     assert_ends(0, DC_INTERNAL, "kept a volume open");
 }
 
-static void broken_target_ends_one_fill(void **state)
+TEST_WITH(broken_target_ends_one_fill, set_up, tear_down)
 {
-    (void)state;
     start_and_hold(2);
     assert_true(unlink(fills[1].target) == 0 && mkdir(fills[1].target, 0700) == 0);
     dc_sandboxed_cancel(fills[1].run.job);
@@ -252,18 +240,16 @@ static void assert_filled_or_killed(unsigned i)
         assert_filled(i, i + 1);
 }
 
-static void hanging_fill_does_not_end_the_others(void **state)
+TEST_WITH(hanging_fill_does_not_end_the_others, set_up, tear_down)
 {
-    (void)state;
     cancel_and_wait(1);
     assert_filled(0, 1);
     assert_filled_or_killed(1);
 }
 
 /* Each of them would make the cancelled one wait longer. */
-static void child_with_a_hanging_fill_takes_no_more(void **state)
+TEST_WITH(child_with_a_hanging_fill_takes_no_more, set_up, tear_down)
 {
-    (void)state;
     cancel_and_wait(1);
     start_one(2, spec_of(2));
     assert_filled(0, 1);
@@ -272,9 +258,8 @@ static void child_with_a_hanging_fill_takes_no_more(void **state)
     assert_int_equal(children, 2);
 }
 
-static void hanging_fills_end_once_none_is_wanted(void **state)
+TEST_WITH(hanging_fills_end_once_none_is_wanted, set_up, tear_down)
 {
-    (void)state;
     cancel_and_wait(1);
     dc_sandboxed_cancel(fills[0].run.job);
     hurries = true;
@@ -282,11 +267,10 @@ static void hanging_fills_end_once_none_is_wanted(void **state)
     assert_ends(1, DC_CANCELLED, "");
 }
 
-static void child_is_killed_first_for_memory(void **state)
+TEST_WITH(child_is_killed_first_for_memory, set_up, tear_down)
 {
     char path[64], text[8] = "";
 
-    (void)state;
     start_and_hold(1);
     (void)snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)last_child);
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -315,44 +299,24 @@ static void cancel_fill_of_device(enum dc_err_kind kind, const char *text)
     t_device_close(&device);
 }
 
-static void device_is_free_while_its_child_goes_on(void **state)
+TEST_WITH(device_is_free_while_its_child_goes_on, set_up, tear_down)
 {
-    (void)state;
     cancel_fill_of_device(DC_CANCELLED, "");
     assert_filled(0, 1);
 }
 
-static void child_that_keeps_a_device_is_killed(void **state)
+TEST_WITH(child_that_keeps_a_device_is_killed, set_up, tear_down)
 {
-    (void)state;
     assert_int_equal(setenv(FAULT_KEEPS_TARGET, "1", 1), 0);
     cancel_fill_of_device(DC_INTERNAL, "kept a volume open");
     assert_ends(0, DC_INTERNAL, "kept a volume open");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(one_child_downloads_once),
-        TEST(full_child_takes_no_more),
-        TEST(other_credentials_get_another_child),
-        TEST(failed_fill_does_not_affect_the_others),
-        TEST(kill_ends_all_and_each_resumes),
-        TEST(child_that_keeps_a_target_is_killed),
-        TEST(broken_target_ends_one_fill),
-        TEST(hanging_fill_does_not_end_the_others),
-        TEST(child_with_a_hanging_fill_takes_no_more),
-        TEST(hanging_fills_end_once_none_is_wanted),
-        TEST(child_is_killed_first_for_memory),
-        TEST(device_is_free_while_its_child_goes_on),
-        TEST(child_that_keeps_a_device_is_killed),
-    };
-
     dc_sandboxed_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -3,11 +3,6 @@
  * sandbox/test_spare.c - a child that is started ahead of its job. This program also runs as
  * the child.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -16,7 +11,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/system/files.h"
@@ -24,6 +18,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "net/loop.h"
 #include "sandbox/messages.h"
 #include "sandbox/process.h"
@@ -106,11 +101,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void does_one_job_like_any_child(void **state)
+TEST_WITH(does_one_job_like_any_child, set_up, tear_down)
 {
     struct run r;
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         const pid_t spare = last_child;
 
@@ -121,24 +115,22 @@ static void does_one_job_like_any_child(void **state)
     }
 }
 
-static void spare_child_reads_a_stream(void **state)
+TEST_WITH(spare_child_reads_a_stream, set_up, tear_down)
 {
     dc_autoclose int stream = open(source, O_RDONLY | O_CLOEXEC);
     struct dc_fill_spec spec = spec_of(DC_SOURCE_STREAM, "-");
     struct run r;
 
-    (void)state;
     spec.source.fd = stream;
     start_by_spare(&r, spec);
     assert_filled(&r);
 }
 
-static void spare_child_is_sandboxed(void **state)
+TEST_WITH(spare_child_is_sandboxed, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     struct run r;
 
-    (void)state;
     spec.source.user = "open";
     spec.source.password = source;
     start_by_spare(&r, spec);
@@ -146,13 +138,12 @@ static void spare_child_is_sandboxed(void **state)
     assert_string_equal(r.err.msg, FAULT_STOPPED);
 }
 
-static void is_renewed_during_a_long_job(void **state)
+TEST_WITH(is_renewed_during_a_long_job, set_up, tear_down)
 {
     const struct t_reply reply = {.body = image, .len = sizeof image, .hold_after = DC_MIB};
     struct t_server *server = t_server_start(&reply, 1);
     struct run r;
 
-    (void)state;
     start_by_spare(&r, spec_of(DC_SOURCE_HTTP, t_server_url(server, "/disk")));
     while (children == 2 && !r.ended)
         step_loop(&r);
@@ -163,13 +154,12 @@ static void is_renewed_during_a_long_job(void **state)
     t_server_stop(server);
 }
 
-static void one_that_has_died_fails_no_job(void **state)
+TEST_WITH(one_that_has_died_fails_no_job, set_up, tear_down)
 {
     const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     siginfo_t ended;
     struct run r;
 
-    (void)state;
     assert_int_equal(kill(last_child, SIGKILL), 0);
     assert_int_equal(waitid(P_PID, (id_t)last_child, &ended, WEXITED | WNOWAIT), 0);
     start_fill_on(&r, loop, &options, &spec);
@@ -198,13 +188,12 @@ static bool has_ring(pid_t pid)
 }
 
 /* Only root can look into a sealed child. */
-static void keeps_nothing_that_its_job_does_not_need(void **state)
+TEST_WITH(keeps_nothing_that_its_job_does_not_need, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     const pid_t spare = last_child;
     struct run r;
 
-    (void)state;
     if (geteuid() != 0 || prctl(PR_CAPBSET_READ, CAP_SYS_PTRACE) != 1)
         skip_without("CAP_SYS_PTRACE");
     for (int tries = 0; !has_proxy(spare); tries++) { /* exec(2) is still under way */
@@ -224,13 +213,12 @@ static void keeps_nothing_that_its_job_does_not_need(void **state)
     assert_non_null(strstr(r.err.msg, "was killed"));
 }
 
-static void ends_with_its_parent(void **state)
+TEST_WITH(ends_with_its_parent, set_up, tear_down)
 {
     struct sandbox_process p = SANDBOX_NO_PROCESS;
     struct dc_err err = {0};
     siginfo_t ended;
 
-    (void)state;
     assert_int_equal(sandbox_process_start(&p, NULL, NULL, -1, &err), 0);
     dc_close_at(&p.commands);
     assert_int_equal(waitid(P_PID, (id_t)p.pid, &ended, WEXITED | WNOWAIT), 0);
@@ -238,21 +226,12 @@ static void ends_with_its_parent(void **state)
     sandbox_process_done(&p);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(does_one_job_like_any_child),    TEST(spare_child_reads_a_stream),
-        TEST(spare_child_is_sandboxed),       TEST(is_renewed_during_a_long_job),
-        TEST(one_that_has_died_fails_no_job), TEST(keeps_nothing_that_its_job_does_not_need),
-        TEST(ends_with_its_parent),
-    };
-
     dc_sandboxed_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     (void)setenv("https_proxy", PROXY, 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

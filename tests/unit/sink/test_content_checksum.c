@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/sink/test_content_checksum.c - the checksum of a volume, in any order and any pieces. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/image.h"
+#include "lib/test.h"
 #include "sink/content_checksum.h"
 
 enum { BLOCK = 512, BLOCKS = 512, LEN = BLOCK * BLOCKS };
@@ -23,12 +18,11 @@ static struct dc_sum whole(const char *image, size_t len, uint32_t block)
     return sum;
 }
 
-static void checksum_is_independent_of_order_and_pieces(void **state)
+TEST(checksum_is_independent_of_order_and_pieces)
 {
     char *image = t_image_new(LEN, true);
     struct dc_sum want = whole(image, LEN, BLOCK), got = {0}, half = {0};
 
-    (void)state;
     for (size_t at = LEN; at > 0;) { /* backwards, in pieces of 1, 2, 3, ... blocks */
         size_t n = DC_MIN((LEN - at) / BLOCK % 7 + 1, at / BLOCK) * BLOCK;
 
@@ -41,12 +35,11 @@ static void checksum_is_independent_of_order_and_pieces(void **state)
     free(image);
 }
 
-static void zeros_do_not_change_the_checksum(void **state)
+TEST(zeros_do_not_change_the_checksum)
 {
     char *image = calloc(1, LEN);
     struct dc_sum none = {0}, sum = whole(image, LEN, BLOCK);
 
-    (void)state;
     assert_true(dc_sum_same(&sum, &none));
     image[5 * BLOCK] = 1;
     struct dc_sum all = whole(image, LEN, BLOCK), one = {0};
@@ -56,13 +49,12 @@ static void zeros_do_not_change_the_checksum(void **state)
     free(image);
 }
 
-static void short_last_block_is_padded_with_zeros(void **state)
+TEST(short_last_block_is_padded_with_zeros)
 {
     static const size_t ends[] = {1, 7, 240, 241, 511, 513};
     static const uint32_t blocks[] = {512, 4096, 65536}; /* longer than one piece of zeros */
     char *image = calloc(1, 2 * 65536);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(ends); i++) {
         for (size_t j = 0; j < DC_LEN(blocks); j++) {
             memset(image, 0, 2 * 65536);
@@ -75,12 +67,11 @@ static void short_last_block_is_padded_with_zeros(void **state)
     free(image);
 }
 
-static void changed_swapped_or_missing_blocks_are_detected(void **state)
+TEST(changed_swapped_or_missing_blocks_are_detected)
 {
     char *image = t_image_new(LEN, false), swapped[BLOCK];
     struct dc_sum want = whole(image, LEN, BLOCK), got;
 
-    (void)state;
     image[LEN - 1] ^= 1; /* a bit */
     got = whole(image, LEN, BLOCK);
     assert_false(dc_sum_same(&got, &want));
@@ -98,12 +89,11 @@ static void changed_swapped_or_missing_blocks_are_detected(void **state)
     free(image);
 }
 
-static void addition_carries_and_wraps(void **state)
+TEST(addition_carries_and_wraps)
 {
     struct dc_sum a = {.lo = UINT64_MAX, .hi = UINT64_MAX}, one = {.lo = 1};
     const struct dc_sum none = {0};
 
-    (void)state;
     dc_sum_merge(&a, &one);
     assert_true(dc_sum_same(&a, &none));
     a = (struct dc_sum){.lo = UINT64_MAX};
@@ -112,7 +102,7 @@ static void addition_carries_and_wraps(void **state)
     assert_int_equal(a.hi, 1);
 }
 
-static void checksum_round_trips_through_text(void **state)
+TEST(checksum_round_trips_through_text)
 {
     static const char *const wrong[] = {"", "0", "g0000000000000000000000000000000",
                                         "0000000000000000000000000000000A",
@@ -121,24 +111,10 @@ static void checksum_round_trips_through_text(void **state)
     struct dc_sum got = {0};
     char text[DC_SUM_TEXT];
 
-    (void)state;
     assert_string_equal(dc_sum_text(&sum, text), "fedcba98765432100123456789abcdef");
     assert_true(dc_sum_parse(text, &got));
     assert_true(dc_sum_same(&got, &sum));
     for (size_t i = 0; i < DC_LEN(wrong); i++)
         assert_false(dc_sum_parse(wrong[i], &got));
     assert_true(dc_sum_same(&got, &sum));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checksum_is_independent_of_order_and_pieces),
-        cmocka_unit_test(zeros_do_not_change_the_checksum),
-        cmocka_unit_test(short_last_block_is_padded_with_zeros),
-        cmocka_unit_test(changed_swapped_or_missing_blocks_are_detected),
-        cmocka_unit_test(addition_carries_and_wraps),
-        cmocka_unit_test(checksum_round_trips_through_text),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/sink/test_io_request.c - every result that a completion can carry. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/test.h"
 #include "sink/io_request.h"
 
-static void completion_decides_the_next_step(void **state)
+TEST(completion_decides_the_next_step)
 {
     static const struct {
         const char *name;
@@ -46,7 +41,6 @@ static void completion_decides_the_next_step(void **state)
         {"writing zeros has no fallback", IO_WRITE_ZEROS, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct io_request s = {.op = rows[i].how, .off = 8192, .len = 4096};
         struct dc_err err = {0};
@@ -56,37 +50,6 @@ static void completion_decides_the_next_step(void **state)
         assert_int_equal(s.done, rows[i].done);
         assert_int_equal(err.kind, rows[i].kind);
     }
-}
-
-static void zeroing_requests_are_limited_in_size(void **state)
-{
-    struct io_request s = {.op = IO_PUNCH, .len = 1 * DC_GIB, .zero_max = IO_ZERO_FIRST};
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(io_request_bytes(&s, DC_MIB), 64 * DC_MIB);
-    assert_int_equal(io_request_advance(&s, 0, 64 * DC_MIB, &err), IO_RESUBMIT);
-    s.done = s.len - 512;
-    assert_int_equal(io_request_bytes(&s, DC_MIB), 512);
-    s = (struct io_request){.op = IO_WRITE_ZEROS, .len = 1 * DC_GIB};
-    assert_int_equal(io_request_bytes(&s, DC_MIB), DC_MIB);
-}
-
-/*
- * A request that completes at once makes the next one larger, so terabytes of holes need few
- * requests.
- */
-static void zeros_go_as_fast_as_they_can(void **state)
-{
-    uint64_t most = IO_ZERO_FIRST, requests = 0;
-
-    (void)state;
-    for (uint64_t done = 0; done < 10240 * DC_GIB; done += most, requests++)
-        most = io_request_next_zero_size(most, 1000000);
-    assert_true(most == IO_ZERO_MAX && requests < 3000);
-    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S), most / 2);
-    assert_int_equal(io_request_next_zero_size(IO_ZERO_FIRST, DC_NS_PER_S), IO_ZERO_FIRST);
-    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S / 20), most);
 }
 
 /*
@@ -141,12 +104,11 @@ static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
     assert_int_equal(next, IO_DONE);
 }
 
-static void zeroing_writes_only_over_nonzero_data(void **state)
+TEST(zeroing_writes_only_over_nonzero_data)
 {
     static const uint64_t buffers[] = {4096, 5 * 4096, GRANULE, 4 * GRANULE};
     const uint64_t from = CHUNK + 512, to = 6 * CHUNK + 4096;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(buffers); i++) {
         memset(&pool, 0, sizeof pool);
         pool.allocated[3] = true;
@@ -161,9 +123,8 @@ static void zeroing_writes_only_over_nonzero_data(void **state)
     }
 }
 
-static void unreadable_range_is_overwritten_with_zeros(void **state)
+TEST(unreadable_range_is_overwritten_with_zeros)
 {
-    (void)state;
     memset(&pool, 0, sizeof pool);
     pool.unreadable = true;
     pool_zero(0, sizeof pool.bytes, GRANULE);
@@ -171,9 +132,8 @@ static void unreadable_range_is_overwritten_with_zeros(void **state)
     assert_true(dc_all_zero(pool.bytes, sizeof pool.bytes));
 }
 
-static void dense_data_is_not_both_read_and_written(void **state)
+TEST(dense_data_is_not_both_read_and_written)
 {
-    (void)state;
     for (size_t step = 1; step <= 16; step *= 2) {
         memset(&pool, 0, sizeof pool);
         for (size_t i = 0; i < CHUNKS; i += step)
@@ -186,9 +146,8 @@ static void dense_data_is_not_both_read_and_written(void **state)
     assert_int_equal(pool.written, sizeof pool.bytes / 16);
 }
 
-static void space_after_dense_data_stays_thin(void **state)
+TEST(space_after_dense_data_stays_thin)
 {
-    (void)state;
     memset(&pool, 0, sizeof pool);
     for (size_t i = 0; i < CHUNKS / 4; i++)
         pool_write(i * CHUNK, "d", 1);
@@ -197,16 +156,31 @@ static void space_after_dense_data_stays_thin(void **state)
     assert_true(dc_all_zero(pool.allocated + CHUNKS / 2, CHUNKS / 2));
 }
 
-int main(void)
+TEST(zeroing_requests_are_limited_in_size)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(completion_decides_the_next_step),
-        cmocka_unit_test(zeroing_writes_only_over_nonzero_data),
-        cmocka_unit_test(unreadable_range_is_overwritten_with_zeros),
-        cmocka_unit_test(dense_data_is_not_both_read_and_written),
-        cmocka_unit_test(space_after_dense_data_stays_thin),
-        cmocka_unit_test(zeroing_requests_are_limited_in_size),
-        cmocka_unit_test(zeros_go_as_fast_as_they_can),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    struct io_request s = {.op = IO_PUNCH, .len = 1 * DC_GIB, .zero_max = IO_ZERO_FIRST};
+    struct dc_err err = {0};
+
+    assert_int_equal(io_request_bytes(&s, DC_MIB), 64 * DC_MIB);
+    assert_int_equal(io_request_advance(&s, 0, 64 * DC_MIB, &err), IO_RESUBMIT);
+    s.done = s.len - 512;
+    assert_int_equal(io_request_bytes(&s, DC_MIB), 512);
+    s = (struct io_request){.op = IO_WRITE_ZEROS, .len = 1 * DC_GIB};
+    assert_int_equal(io_request_bytes(&s, DC_MIB), DC_MIB);
+}
+
+/*
+ * A request that completes at once makes the next one larger, so terabytes of holes need few
+ * requests.
+ */
+TEST(zeros_go_as_fast_as_they_can)
+{
+    uint64_t most = IO_ZERO_FIRST, requests = 0;
+
+    for (uint64_t done = 0; done < 10240 * DC_GIB; done += most, requests++)
+        most = io_request_next_zero_size(most, 1000000);
+    assert_true(most == IO_ZERO_MAX && requests < 3000);
+    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S), most / 2);
+    assert_int_equal(io_request_next_zero_size(IO_ZERO_FIRST, DC_NS_PER_S), IO_ZERO_FIRST);
+    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S / 20), most);
 }

@@ -3,20 +3,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "sink/readback.h"
 #include "sink_fixture.h"
 
@@ -164,7 +159,7 @@ static enum dc_err_kind run(struct bench *b, uint64_t bytes)
     return b->err.kind;
 }
 
-static void intact_data_passes(void **state)
+TEST_WITH(intact_data_passes, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -178,7 +173,7 @@ static void intact_data_passes(void **state)
     assert_int_equal(run(b, 0), DC_OK);
 }
 
-static void holes_are_not_read(void **state)
+TEST_WITH(holes_are_not_read, bench_open, bench_close)
 {
     struct bench *b = *state;
     int mapped;
@@ -195,7 +190,7 @@ static void holes_are_not_read(void **state)
     assert_true(kernel.reads > 0);
 }
 
-static void one_differing_byte_fails(void **state)
+TEST_WITH(one_differing_byte_fails, bench_open, bench_close)
 {
     struct bench *b = *state;
     char *block = aligned_alloc(BLOCK, BLOCK);
@@ -209,7 +204,7 @@ static void one_differing_byte_fails(void **state)
 }
 
 /* The file is not yet written to its end, is longer than the image, or was truncated. */
-static void file_size_may_differ_unless_data_is_lost(void **state)
+TEST_WITH(file_size_may_differ_unless_data_is_lost, bench_open, bench_close)
 {
     struct bench *b = *state;
     const size_t odd = 3 * SLOT + BLOCK + 5;
@@ -228,7 +223,7 @@ static void file_size_may_differ_unless_data_is_lost(void **state)
     assert_int_equal(run(b, odd), DC_DEVICE);
 }
 
-static void page_cache_is_flushed_and_dropped_first(void **state)
+TEST_WITH(page_cache_is_flushed_and_dropped_first, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -242,7 +237,7 @@ static void page_cache_is_flushed_and_dropped_first(void **state)
     assert_int_equal(b->err.sys, EIO);
 }
 
-static void failed_reads_fail_and_interrupted_reads_are_retried(void **state)
+TEST_WITH(failed_reads_fail_and_interrupted_reads_are_retried, bench_open, bench_close)
 {
     struct bench *b = *state;
     int n = 0;
@@ -262,7 +257,7 @@ static void failed_reads_fail_and_interrupted_reads_are_retried(void **state)
     }
 }
 
-static void failure_to_start_a_thread_is_handled(void **state)
+TEST_WITH(failure_to_start_a_thread_is_handled, bench_open, bench_close)
 {
     struct bench *b = *state;
 
@@ -272,7 +267,7 @@ static void failure_to_start_a_thread_is_handled(void **state)
     assert_int_equal(run(b, LEN), DC_OK); /* one will do */
 }
 
-static void read_back_can_be_cancelled(void **state)
+TEST_WITH(read_back_can_be_cancelled, bench_open, bench_close)
 {
     struct bench *b = *state;
     struct dc_readback *rb = NULL;
@@ -287,7 +282,7 @@ static void read_back_can_be_cancelled(void **state)
     assert_int_equal(b->err.kind, DC_CANCELLED);
 }
 
-static void devices_of_both_block_sizes_are_verified(void **state)
+TEST_WITH(devices_of_both_block_sizes_are_verified, bench_open, bench_close)
 {
     static const unsigned blocks[] = {512, 4096};
     struct bench *b = *state;
@@ -317,22 +312,4 @@ static void devices_of_both_block_sizes_are_verified(void **state)
         dc_target_close(&b->p.target);
         t_device_close(&d);
     }
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, bench_open, bench_close)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(intact_data_passes),
-        TEST(holes_are_not_read),
-        TEST(one_differing_byte_fails),
-        TEST(file_size_may_differ_unless_data_is_lost),
-        TEST(page_cache_is_flushed_and_dropped_first),
-        TEST(failed_reads_fail_and_interrupted_reads_are_retried),
-        TEST(failure_to_start_a_thread_is_handled),
-        TEST(read_back_can_be_cancelled),
-        TEST(devices_of_both_block_sizes_are_verified),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

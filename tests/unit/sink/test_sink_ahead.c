@@ -4,16 +4,11 @@
  * engine.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "sink/write_buffers.h"
 #include "sink_fixture.h"
 
@@ -51,7 +46,16 @@ static bool flushes_ahead(struct dc_sink *k)
     return k->in_flight > before;
 }
 
-static void writes_continue_during_an_early_flush(void **state)
+static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
+
+/* Defines a test that runs once with each engine, to which *state points. */
+#define TEST_EACH_ENGINE(name)                           \
+    static void name(void **state);                      \
+    ADD_TEST(cmocka_unit_test_prestate(name, &uring));   \
+    ADD_TEST(cmocka_unit_test_prestate(name, &threads)); \
+    static void name(void **state)
+
+TEST_EACH_ENGINE(writes_continue_during_an_early_flush)
 {
     struct place p;
 
@@ -71,7 +75,7 @@ static void writes_continue_during_an_early_flush(void **state)
     place_close(&p);
 }
 
-static void a_busy_target_is_left_alone(void **state)
+TEST_EACH_ENGINE(a_busy_target_is_left_alone)
 {
     struct place p;
 
@@ -85,7 +89,7 @@ static void a_busy_target_is_left_alone(void **state)
 }
 
 /* A second flush would succeed, and hide what the first has lost. */
-static void failed_early_flush_ends_the_fill(void **state)
+TEST_EACH_ENGINE(failed_early_flush_ends_the_fill)
 {
     dc_autoclose int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     struct dc_err err = {0};
@@ -102,19 +106,4 @@ static void failed_early_flush_ends_the_fill(void **state)
     assert_int_equal(sync_wait(p.sink, &err), DC_SYNC_FAIL);
     assert_int_equal(p.sink->durable, 0);
     place_close(&p);
-}
-
-static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
-#define EACH(test) \
-    cmocka_unit_test_prestate(test, &uring), cmocka_unit_test_prestate(test, &threads)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        EACH(writes_continue_during_an_early_flush),
-        EACH(a_busy_target_is_left_alone),
-        EACH(failed_early_flush_ends_the_fill),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

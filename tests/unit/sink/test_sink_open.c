@@ -4,10 +4,6 @@
 #include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -15,11 +11,10 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "sink_fixture.h"
 
 /* If not 0, the wrapped calls fail with these errors. */
@@ -144,9 +139,8 @@ static const struct {
     {"no eventfd", DC_ENGINE_THREADS, {.eventfd = EMFILE}, DC_EXHAUSTED, DC_OK, NULL},
 };
 
-static void engine_choice_follows_what_the_kernel_allows(void **state)
+TEST(engine_choice_follows_what_the_kernel_allows)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(engine_rows); i++) {
         struct dc_sink_options options = {
             .engine = engine_rows[i].engine, .slots = 4, .slot_bytes = SLOT};
@@ -179,14 +173,13 @@ static void engine_choice_follows_what_the_kernel_allows(void **state)
 }
 
 /* Closing does not submit the requests whose submission failed. */
-static void a_failed_submit_stays_failed(void **state)
+TEST(a_failed_submit_stays_failed)
 {
     const struct dc_sink_options options = {
         .engine = DC_ENGINE_URING, .slots = 4, .slot_bytes = SLOT};
     struct place p;
     struct dc_err err = {0};
 
-    (void)state;
     require_engine(options.engine);
     place_file(&p, false);
     assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
@@ -203,12 +196,11 @@ static void a_failed_submit_stays_failed(void **state)
     place_close(&p);
 }
 
-static void a_flush_that_cannot_be_asked_for(void **state)
+TEST(a_flush_that_cannot_be_asked_for)
 {
     struct place p;
     struct dc_err err = {0};
 
-    (void)state;
     place_open(&p, DC_ENGINE_URING, true);
     refuse.submit = -EBADF;
     assert_int_equal(sync_wait(p.sink, &err), DC_SYNC_FAIL);
@@ -257,12 +249,11 @@ static int without_io_uring(struct place *p)
     return err.kind == DC_OK ? AS_WANTED : NOT_WRITTEN;
 }
 
-static void threads_are_used_where_seccomp_forbids_io_uring(void **state)
+TEST(threads_are_used_where_seccomp_forbids_io_uring)
 {
     struct place p;
     int status = 0;
 
-    (void)state;
     place_file(&p, false);
     fflush(NULL);
     pid_t child = fork();
@@ -278,15 +269,4 @@ static void threads_are_used_where_seccomp_forbids_io_uring(void **state)
     assert_int_equal(WEXITSTATUS(status), AS_WANTED);
     check(&p, 0, SLOT, 'd');
     place_close(&p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(engine_choice_follows_what_the_kernel_allows),
-        cmocka_unit_test(a_failed_submit_stays_failed),
-        cmocka_unit_test(a_flush_that_cannot_be_asked_for),
-        cmocka_unit_test(threads_are_used_where_seccomp_forbids_io_uring),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

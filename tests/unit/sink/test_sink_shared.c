@@ -7,17 +7,12 @@
 #include <fcntl.h>
 #include <liburing.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "sink_fixture.h"
 
 enum { GUESTS = 2, ALL = GUESTS + 1 };
@@ -124,7 +119,16 @@ static bool is_free(const struct scene *s)
     return borrowed;
 }
 
-static void shared_buffer_is_free_after_the_last_write(void **state)
+static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
+
+/* Defines a test that runs once with each engine, to which *state points. */
+#define TEST_EACH_ENGINE(name)                           \
+    static void name(void **state);                      \
+    ADD_TEST(cmocka_unit_test_prestate(name, &uring));   \
+    ADD_TEST(cmocka_unit_test_prestate(name, &threads)); \
+    static void name(void **state)
+
+TEST_EACH_ENGINE(shared_buffer_is_free_after_the_last_write)
 {
     static const unsigned orders[][ALL] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2},
                                            {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
@@ -168,13 +172,13 @@ static void one_fails(enum dc_engine engine, unsigned which)
     scene_close(&s);
 }
 
-static void failed_sink_releases_the_shared_buffer(void **state)
+TEST_EACH_ENGINE(failed_sink_releases_the_shared_buffer)
 {
     for (unsigned i = 0; i < ALL; i++)
         one_fails(engine_of(state), i);
 }
 
-static void closed_sink_releases_the_shared_buffer(void **state)
+TEST_EACH_ENGINE(closed_sink_releases_the_shared_buffer)
 {
     struct scene s;
 
@@ -189,12 +193,11 @@ static void closed_sink_releases_the_shared_buffer(void **state)
     scene_close(&s);
 }
 
-static void failed_submit_holds_the_buffer_until_close(void **state)
+TEST(failed_submit_holds_the_buffer_until_close)
 {
     struct dc_err err = {0};
     struct scene s;
 
-    (void)state;
     scene_open(&s, DC_ENGINE_URING);
     put_all(&s, 'x', 0);
     assert_int_equal(settle(s.p[0].sink).kind, DC_OK);
@@ -230,13 +233,13 @@ static void zeros(enum dc_engine engine, bool written)
     scene_close(&s);
 }
 
-static void zeros_reach_all_sharing_sinks(void **state)
+TEST_EACH_ENGINE(zeros_reach_all_sharing_sinks)
 {
     zeros(engine_of(state), false);
     zeros(engine_of(state), true);
 }
 
-static void nothing_is_written_past_the_end_of_a_target(void **state)
+TEST_EACH_ENGINE(nothing_is_written_past_the_end_of_a_target)
 {
     const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .min_block = BLOCK};
@@ -261,24 +264,4 @@ static void nothing_is_written_past_the_end_of_a_target(void **state)
     check(&p, SLOT, 512, 'e');
     check(&p, SLOT + 512, BLOCK - 512, (char)0xa5);
     place_close(&p);
-}
-
-int main(void)
-{
-    static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_prestate(shared_buffer_is_free_after_the_last_write, &uring),
-        cmocka_unit_test_prestate(shared_buffer_is_free_after_the_last_write, &threads),
-        cmocka_unit_test_prestate(failed_sink_releases_the_shared_buffer, &uring),
-        cmocka_unit_test_prestate(failed_sink_releases_the_shared_buffer, &threads),
-        cmocka_unit_test_prestate(closed_sink_releases_the_shared_buffer, &uring),
-        cmocka_unit_test_prestate(closed_sink_releases_the_shared_buffer, &threads),
-        cmocka_unit_test(failed_submit_holds_the_buffer_until_close),
-        cmocka_unit_test_prestate(zeros_reach_all_sharing_sinks, &uring),
-        cmocka_unit_test_prestate(zeros_reach_all_sharing_sinks, &threads),
-        cmocka_unit_test_prestate(nothing_is_written_past_the_end_of_a_target, &uring),
-        cmocka_unit_test_prestate(nothing_is_written_past_the_end_of_a_target, &threads),
-    };
-
-    return cmocka_run_group_tests_name("sink_shared", tests, NULL, NULL);
 }

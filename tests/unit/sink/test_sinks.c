@@ -7,17 +7,11 @@
 #include <fcntl.h>
 #include <liburing.h>
 #include <linux/loop.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -27,6 +21,7 @@
 #include "decant/stage.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "sink/sinks.h"
 #include "sink/target.h"
 #include "sink_fixture.h"
@@ -108,7 +103,16 @@ static enum dc_engine engine_of(void **state)
     return engine;
 }
 
-static void data_and_zeros_reach_the_target(void **state)
+static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
+
+/* Defines a test that runs once with each engine, to which *state points. */
+#define TEST_EACH_ENGINE(name)                                         \
+    static void name(void **state);                                    \
+    ADD_TEST({#name ": uring", name, NULL, kernel_obeys, &uring});     \
+    ADD_TEST({#name ": threads", name, NULL, kernel_obeys, &threads}); \
+    static void name(void **state)
+
+TEST_EACH_ENGINE(data_and_zeros_reach_the_target)
 {
     struct place p;
     struct dc_err err;
@@ -132,7 +136,7 @@ static void data_and_zeros_reach_the_target(void **state)
     place_close(&p);
 }
 
-static void buffers_are_reused_for_many_writes(void **state)
+TEST_EACH_ENGINE(buffers_are_reused_for_many_writes)
 {
     struct place p;
     struct dc_err err;
@@ -151,7 +155,7 @@ static void buffers_are_reused_for_many_writes(void **state)
     place_close(&p);
 }
 
-static void zeros_of_a_new_file_cost_nothing(void **state)
+TEST_EACH_ENGINE(zeros_of_a_new_file_cost_nothing)
 {
     struct place p;
 
@@ -166,7 +170,7 @@ static void zeros_of_a_new_file_cost_nothing(void **state)
  * The zeros are then written from buffers that have held data. A target without support is
  * asked only once, but one that rejects a single range is asked again.
  */
-static void zeros_where_no_range_can_be_zeroed(void **state)
+TEST_EACH_ENGINE(zeros_where_no_range_can_be_zeroed)
 {
     static const int refusals[] = {EOPNOTSUPP, EINVAL};
 
@@ -195,7 +199,7 @@ static void zeros_where_no_range_can_be_zeroed(void **state)
     }
 }
 
-static void short_writes_are_continued(void **state)
+TEST_EACH_ENGINE(short_writes_are_continued)
 {
     struct place p;
     struct dc_err err;
@@ -219,7 +223,7 @@ static void short_writes_are_continued(void **state)
     place_close(&p);
 }
 
-static void buffers_and_offsets_are_limited(void **state)
+TEST_EACH_ENGINE(buffers_and_offsets_are_limited)
 {
     struct place p;
     struct dc_span span[5] = {0};
@@ -244,7 +248,7 @@ static void buffers_and_offsets_are_limited(void **state)
  * Stages keep some buffers while others circulate, and return them in any order with a smaller
  * capacity.
  */
-static void kept_buffers_come_back_later(void **state)
+TEST_EACH_ENGINE(kept_buffers_come_back_later)
 {
     struct place p;
     struct dc_span kept[3] = {0};
@@ -276,7 +280,7 @@ static void kept_buffers_come_back_later(void **state)
     place_close(&p);
 }
 
-static void all_buffers_in_the_kernel_at_once(void **state)
+TEST_EACH_ENGINE(all_buffers_in_the_kernel_at_once)
 {
     const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 64, .slot_bytes = BLOCK};
@@ -295,7 +299,7 @@ static void all_buffers_in_the_kernel_at_once(void **state)
     place_close(&p);
 }
 
-static void failed_writes_return_all_buffers(void **state)
+TEST_EACH_ENGINE(failed_writes_return_all_buffers)
 {
     struct place p;
     struct dc_err err;
@@ -319,7 +323,7 @@ static void failed_writes_return_all_buffers(void **state)
 }
 
 /* The kernel reports ENOSPC, but a larger volume would not help. */
-static void a_device_that_shrinks_has_gone(void **state)
+TEST_EACH_ENGINE(a_device_that_shrinks_has_gone)
 {
     const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 4, .slot_bytes = SLOT};
@@ -347,7 +351,7 @@ static void a_device_that_shrinks_has_gone(void **state)
     t_device_close(&d);
 }
 
-static void data_and_zeros_overwrite_old_content(void **state)
+TEST_EACH_ENGINE(data_and_zeros_overwrite_old_content)
 {
     static const unsigned blocks[] = {512, 4096};
 
@@ -391,7 +395,7 @@ static void data_and_zeros_overwrite_old_content(void **state)
     }
 }
 
-static void failed_flush_makes_nothing_durable(void **state)
+TEST_EACH_ENGINE(failed_flush_makes_nothing_durable)
 {
     struct place p;
     struct dc_err err;
@@ -414,7 +418,7 @@ static void failed_flush_makes_nothing_durable(void **state)
     place_close(&p);
 }
 
-static void sink_closes_with_writes_in_flight(void **state)
+TEST_EACH_ENGINE(sink_closes_with_writes_in_flight)
 {
     struct place p;
     struct dc_err err = {0};
@@ -427,7 +431,7 @@ static void sink_closes_with_writes_in_flight(void **state)
     place_close(&p);
 }
 
-static void closes_with_a_flush_in_flight(void **state)
+TEST_EACH_ENGINE(closes_with_a_flush_in_flight)
 {
     struct place p;
     struct dc_err err = {0};
@@ -435,25 +439,4 @@ static void closes_with_a_flush_in_flight(void **state)
     place_open(&p, engine_of(state), true);
     assert_int_equal(dc_sink_sync(p.sink, &err), DC_SYNC_WAIT);
     place_close(&p);
-}
-
-#define EACH(f)                                                 \
-    {#f ": uring", f, NULL, kernel_obeys, (void *)&uring},      \
-    {                                                           \
-#f ": threads", f, NULL, kernel_obeys, (void *)&threads \
-    }
-
-int main(void)
-{
-    static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
-    const struct CMUnitTest tests[] = {
-        EACH(data_and_zeros_reach_the_target),      EACH(buffers_are_reused_for_many_writes),
-        EACH(zeros_of_a_new_file_cost_nothing),     EACH(zeros_where_no_range_can_be_zeroed),
-        EACH(short_writes_are_continued),           EACH(buffers_and_offsets_are_limited),
-        EACH(kept_buffers_come_back_later),         EACH(all_buffers_in_the_kernel_at_once),
-        EACH(failed_writes_return_all_buffers),     EACH(a_device_that_shrinks_has_gone),
-        EACH(data_and_zeros_overwrite_old_content), EACH(failed_flush_makes_nothing_durable),
-        EACH(sink_closes_with_writes_in_flight),    EACH(closes_with_a_flush_in_flight),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,10 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/loop.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "sink/target.h"
 #include "sink_fixture.h"
 
@@ -90,13 +85,12 @@ static int kernel_obeys(void **state)
     return 0;
 }
 
-static void invalid_targets_are_refused(void **state)
+TEST_WITH(invalid_targets_are_refused, kernel_obeys, kernel_obeys)
 {
     struct dc_target t;
     struct dc_err err = {0};
     char dir[] = "/var/tmp/decant-sink-XXXXXX", link[64];
 
-    (void)state;
     assert_int_equal(dc_target_open_device("/dev/null", &t, &err), -1);
     assert_int_equal(err.kind, DC_DEVICE);
     dc_err_clear(&err);
@@ -114,13 +108,12 @@ static void invalid_targets_are_refused(void **state)
     rmdir(dir);
 }
 
-static void reopened_file_keeps_its_data_until_emptied(void **state)
+TEST_WITH(reopened_file_keeps_its_data_until_emptied, kernel_obeys, kernel_obeys)
 {
     struct place p;
     struct dc_target t;
     struct dc_err err = {0};
 
-    (void)state;
     place_file(&p, false);
     dc_target_close(&p.target);
     assert_int_equal(dc_target_reopen_file(p.path, PLACE_SLOTS * SLOT, &t, &err), 0);
@@ -139,14 +132,13 @@ static void reopened_file_keeps_its_data_until_emptied(void **state)
     place_close(&p);
 }
 
-static void a_file_in_use_is_left_alone(void **state)
+TEST_WITH(a_file_in_use_is_left_alone, kernel_obeys, kernel_obeys)
 {
     struct flock some = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = 200, .l_len = 1};
     struct place p;
     struct dc_target t;
     struct dc_err err = {0};
 
-    (void)state;
     place_file(&p, false);
     assert_int_equal(dc_target_open_file(p.path, 0, &t, &err), -1); /* by ourselves */
     assert_int_equal(err.kind, DC_BUSY);
@@ -160,13 +152,12 @@ static void a_file_in_use_is_left_alone(void **state)
     place_close(&p);
 }
 
-static void a_file_behind_a_loop_device_is_left_alone(void **state)
+TEST_WITH(a_file_behind_a_loop_device_is_left_alone, kernel_obeys, kernel_obeys)
 {
     struct place p;
     struct dc_target t;
     struct dc_err err = {0};
 
-    (void)state;
     place_file(&p, false);
     dc_target_close(&p.target);
     dc_autoclose int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
@@ -187,14 +178,13 @@ static void a_file_behind_a_loop_device_is_left_alone(void **state)
     place_close(&p);
 }
 
-static void page_cache_is_used_without_o_direct(void **state)
+TEST_WITH(page_cache_is_used_without_o_direct, kernel_obeys, kernel_obeys)
 {
     const struct dc_sink_options options = {.slots = 4, .slot_bytes = SLOT};
     struct place p;
     struct t_device d;
     struct dc_err err = {0};
 
-    (void)state;
     kernel.direct = EINVAL;
     place_file(&p, true);
     assert_false(p.target.direct);
@@ -215,13 +205,12 @@ static void page_cache_is_used_without_o_direct(void **state)
     t_device_close(&d);
 }
 
-static void devices_are_opened_exclusively(void **state)
+TEST_WITH(devices_are_opened_exclusively, kernel_obeys, kernel_obeys)
 {
     struct t_device d;
     struct dc_target t, second;
     struct dc_err err = {0};
 
-    (void)state;
     if (!t_device_open(&d, PLACE_SLOTS * SLOT, 4096))
         skip_without("a loop device");
     assert_int_equal(dc_target_open_device(d.path, &t, &err), 0);
@@ -238,12 +227,11 @@ static void devices_are_opened_exclusively(void **state)
 
 /* --- Space --- */
 
-static void preallocated_space_stays_allocated(void **state)
+TEST_WITH(preallocated_space_stays_allocated, kernel_obeys, kernel_obeys)
 {
     const struct dc_sink_options options = {
         .engine = DC_ENGINE_THREADS, .slots = 4, .slot_bytes = SLOT};
 
-    (void)state;
     for (int fresh = 0; fresh < 2; fresh++) {
         struct place p;
         struct dc_err err;
@@ -274,7 +262,7 @@ static void preallocated_space_stays_allocated(void **state)
     }
 }
 
-static void failed_preallocation_is_handled(void **state)
+TEST_WITH(failed_preallocation_is_handled, kernel_obeys, kernel_obeys)
 {
     static const struct {
         const char *name;
@@ -294,7 +282,6 @@ static void failed_preallocation_is_handled(void **state)
     };
     struct place p;
 
-    (void)state;
     place_file(&p, false);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
@@ -315,13 +302,12 @@ static void failed_preallocation_is_handled(void **state)
     place_close(&p);
 }
 
-static void the_end_of_a_file_that_fails(void **state)
+TEST_WITH(the_end_of_a_file_that_fails, kernel_obeys, kernel_obeys)
 {
     struct place p;
     struct dc_target t;
     struct dc_err err = {0};
 
-    (void)state;
     place_file(&p, false);
     kernel.truncate = EIO;
     assert_int_equal(dc_target_finish_file(&p.target, p.path, SLOT, &err), -1);
@@ -341,14 +327,13 @@ static void the_end_of_a_file_that_fails(void **state)
 
 /* --- Identity --- */
 
-static void each_target_has_its_own_identity(void **state)
+TEST_WITH(each_target_has_its_own_identity, kernel_obeys, kernel_obeys)
 {
     struct place p, q;
     struct t_device d;
     struct dc_err err = {0};
     char one[DC_TARGET_IDENTITY], other[DC_TARGET_IDENTITY];
 
-    (void)state;
     place_file(&p, true);
     place_file(&q, false);
     assert_int_equal(dc_target_identity(&p.target, one, &err), 0);
@@ -375,23 +360,4 @@ static void each_target_has_its_own_identity(void **state)
     dc_target_close(&p.target);
     assert_int_equal(dc_target_identity(&p.target, one, &err), -1);
     t_device_close(&d);
-}
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, kernel_obeys, kernel_obeys)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(invalid_targets_are_refused),
-        TEST(reopened_file_keeps_its_data_until_emptied),
-        TEST(a_file_in_use_is_left_alone),
-        TEST(a_file_behind_a_loop_device_is_left_alone),
-        TEST(page_cache_is_used_without_o_direct),
-        TEST(devices_are_opened_exclusively),
-        TEST(preallocated_space_stays_allocated),
-        TEST(failed_preallocation_is_handled),
-        TEST(the_end_of_a_file_that_fails),
-        TEST(each_target_has_its_own_identity),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

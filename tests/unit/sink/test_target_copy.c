@@ -3,21 +3,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
+#include "lib/test.h"
 #include "net/loop.h"
 #include "sink/target_copy.h"
 #include "sink_fixture.h"
@@ -151,13 +146,12 @@ static void holds(const struct scene *s, uint64_t off, uint64_t len, const char 
         assert_int_equal(got[i], (char)0xa5);
 }
 
-static void only_the_given_ranges_are_copied(void **state)
+TEST(only_the_given_ranges_are_copied)
 {
     static const struct dc_target_copy_range ranges[] = {
         {0, BLOCK}, {SLOT, 2 * SLOT}, {5 * SLOT, 7 * SLOT}, {15 * SLOT, SLOT}};
     struct scene s;
 
-    (void)state;
     scene_open(&s, BYTES);
     run(&s, ranges, DC_LEN(ranges), false);
     assert_int_equal(s.end.err.kind, DC_OK);
@@ -172,13 +166,12 @@ static void only_the_given_ranges_are_copied(void **state)
     scene_close(&s);
 }
 
-static void zeros_become_holes_where_possible(void **state)
+TEST(zeros_become_holes_where_possible)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct stat st;
     struct scene s;
 
-    (void)state;
     scene_open(&s, BYTES);
     memset(s.image, 0, BYTES);
     run(&s, &all, 1, false); /* this time of data */
@@ -207,7 +200,7 @@ static void zeros_become_holes_where_possible(void **state)
     scene_close(&s);
 }
 
-static void failure_identifies_the_source_or_the_target(void **state)
+TEST(failure_identifies_the_source_or_the_target)
 {
     static const struct {
         const char *name;
@@ -232,7 +225,6 @@ static void failure_identifies_the_source_or_the_target(void **state)
     };
     const struct dc_target_copy_range all = {0, BYTES};
 
-    (void)state;
     for (unsigned i = 0; i < DC_LEN(cases); i++) {
         struct scene s;
 
@@ -250,12 +242,11 @@ static void failure_identifies_the_source_or_the_target(void **state)
     }
 }
 
-static void copy_can_be_cancelled(void **state)
+TEST(copy_can_be_cancelled)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct scene s;
 
-    (void)state;
     scene_open(&s, BYTES);
     kernel.nap_ms = 50;
     run(&s, &all, 1, true);
@@ -265,14 +256,13 @@ static void copy_can_be_cancelled(void **state)
     scene_close(&s);
 }
 
-static void failure_to_start_a_thread_is_reported(void **state)
+TEST(failure_to_start_a_thread_is_reported)
 {
     const struct dc_target_copy_range all = {0, BYTES};
     struct dc_target_copy *relay = NULL;
     struct dc_err err = {0};
     struct scene s;
 
-    (void)state;
     scene_open(&s, BYTES);
     kernel.no_thread = true;
     const struct dc_target_copy_events ev = {ended, &s};
@@ -282,17 +272,4 @@ static void failure_to_start_a_thread_is_reported(void **state)
     assert_int_equal(err.kind, DC_EXHAUSTED);
     kernel.no_thread = false;
     scene_close(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_given_ranges_are_copied),
-        cmocka_unit_test(zeros_become_holes_where_possible),
-        cmocka_unit_test(failure_identifies_the_source_or_the_target),
-        cmocka_unit_test(copy_can_be_cancelled),
-        cmocka_unit_test(failure_to_start_a_thread_is_reported),
-    };
-
-    return cmocka_run_group_tests_name("relay", tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 /* test_snapshots_copies.c - when a copied volume is complete, and when it may be deleted. */
 #include "base/volume/empty_tree.h"
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/cache_names.h"
 #include "runtime/move_names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
@@ -81,7 +82,7 @@ static void record_workloads(struct scene *s)
         scene_add(s, true, "%s", dc_json_str(record, "name"));
 }
 
-static void only_our_exact_copy_counts(void **state)
+TEST(only_our_exact_copy_counts)
 {
     static const struct scene_case rows[] = {
         {"a complete copy", "", "claim is_complete"},
@@ -140,11 +141,10 @@ static void only_our_exact_copy_counts(void **state)
          "claim is_complete has_become_empty"},
     };
 
-    (void)state;
     scene_check(COPY, rows, DC_LEN(rows), observe_copy);
 }
 
-static void copies_stay_until_every_bucket_has_them(void **state)
+TEST(copies_stay_until_every_bucket_has_them)
 {
     static const struct scene_case rows[] = {
         {"in the bucket", "", "stored"},
@@ -161,11 +161,10 @@ static void copies_stay_until_every_bucket_has_them(void **state)
         {"an export of another kind", SECOND "f.spec.source.kind=VolumeSnapshot", "stored"},
     };
 
-    (void)state;
     scene_check(STORED, rows, DC_LEN(rows), check_stored);
 }
 
-static void only_the_users_of_the_pvcs_are_stopped(void **state)
+TEST(only_the_users_of_the_pvcs_are_stopped)
 {
     static const struct scene_case rows[] = {
         {"a Deployment uses it", "", "web"},
@@ -177,17 +176,5 @@ static void only_the_users_of_the_pvcs_are_stopped(void **state)
         {"a running VM", VM "vm.spec.runStrategy=Always", "vm"},
     };
 
-    (void)state;
     scene_check(USERS, rows, DC_LEN(rows), record_workloads);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_our_exact_copy_counts),
-        cmocka_unit_test(copies_stay_until_every_bucket_has_them),
-        cmocka_unit_test(only_the_users_of_the_pvcs_are_stopped),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

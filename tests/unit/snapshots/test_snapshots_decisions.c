@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "snapshots/plan.h"
 
 #define FLAG(field)   .field = dc_json_bool(s->objects, #field)
@@ -103,7 +104,7 @@ static void plan_snapshot(struct scene *s)
 #define READY     "exists=true cut=true ready=true "
 #define RESTARTED "frozen_by_this_process=false "
 
-static void the_freeze_is_recorded_before_it_begins(void **state)
+TEST(the_freeze_is_recorded_before_it_begins)
 {
     static const struct scene_case rows[] = {
         {"the finalizer comes first", "", "add-finalizer"},
@@ -128,11 +129,10 @@ static void the_freeze_is_recorded_before_it_begins(void **state)
          "create"},
     };
 
-    (void)state;
     scene_check(HOOKS, rows, DC_LEN(rows), plan_snapshot);
 }
 
-static void every_freeze_ends_with_a_thaw(void **state)
+TEST(every_freeze_ends_with_a_thaw)
 {
     static const struct scene_case rows[] = {
         {"the snapshot is ready", READY, "thaw 'hooks are running'"},
@@ -170,11 +170,10 @@ static void every_freeze_ends_with_a_thaw(void **state)
          "mark=thawed QuiesceTimeout"},
     };
 
-    (void)state;
     scene_check(FROZEN "pre=ok ", rows, DC_LEN(rows), plan_snapshot);
 }
 
-static void the_finalizer_stays_until_all_is_undone(void **state)
+TEST(the_finalizer_stays_until_all_is_undone)
 {
     static const struct scene_case rows[] = {
         {"everything is undone", "", "remove-finalizer"},
@@ -196,12 +195,11 @@ static void the_finalizer_stays_until_all_is_undone(void **state)
          "remove-finalizer"},
     };
 
-    (void)state;
     scene_check(HOOKS "has_finalizer=true thawed=true exists=true ", rows, DC_LEN(rows),
                 plan_snapshot);
 }
 
-static void a_stopped_workload_starts_before_the_snapshot_succeeds(void **state)
+TEST(a_stopped_workload_starts_before_the_snapshot_succeeds)
 {
     static const struct scene_case rows[] = {
         {"provisioning a paused copy", "status.copy.phase=Provisioning has_paused_copy=true",
@@ -228,19 +226,6 @@ static void a_stopped_workload_starts_before_the_snapshot_succeeds(void **state)
          "Succeeded/Stored is_stored 'backup'"},
     };
 
-    (void)state;
     scene_check("phase=InProgress status.copy.phase=Finished ", rows, DC_LEN(rows),
                 plan_snapshot);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_freeze_is_recorded_before_it_begins),
-        cmocka_unit_test(every_freeze_ends_with_a_thaw),
-        cmocka_unit_test(the_finalizer_stays_until_all_is_undone),
-        cmocka_unit_test(a_stopped_workload_starts_before_the_snapshot_succeeds),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
  * responses to the writes.
  */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include "runtime/move_names.h"
 #include "runtime/names.h"
@@ -153,6 +154,8 @@ static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
     {"another snapshot has stopped it", RIVAL "WorkloadSnapshot", "copy.phase=Waiting"},
 };
 
+SCENE_TEST(nothing_stops_until_every_check_has_passed, CHECKING, describe_step);
+
 static void describe_queue(struct scene *s)
 {
     static const char *const fields[] = {"copy.nodes", NULL};
@@ -187,6 +190,9 @@ static const struct scene_case a_snapshot_takes_its_turn_and_hands_over_to_readi
      LOW_MEMORY STARTING "db.spec.replicas=2 s.status.copy.workloads.0.readyReplicas=2",
      FINISHES " WorkloadReady=Unknown"},
 };
+
+SCENE_TEST(a_snapshot_takes_its_turn_and_hands_over_to_readiness,
+           CHECKING PROVISIONED "s.status.copy.phase=Provisioning ", describe_queue);
 
 #define EVICTS "s.status.copy.workloads.0.replicas=0 "
 
@@ -223,6 +229,8 @@ static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
      "copy.phase=Starting copy.failure=DeadlineExceeded"},
 };
 
+SCENE_TEST(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step);
+
 static const struct scene_case only_a_deleted_workload_is_not_started_again[] = {
     {"it is stopped", LOW_MEMORY, "patch:db replicas=2"},
     {"it is running again", "db.spec.replicas=2", FINISHES},
@@ -250,6 +258,8 @@ static const struct scene_case only_a_deleted_workload_is_not_started_again[] = 
     {"the snapshot stops nothing", "s.status.copy=null s.metadata.finalizers=null",
      "not-selected"},
 };
+
+SCENE_TEST(only_a_deleted_workload_is_not_started_again, CHECKING STARTING, describe_step);
 
 static unsigned releases;
 
@@ -279,6 +289,8 @@ static const struct scene_case the_replicas_are_released_before_the_stop_ends[] 
     {"it was never stopped", POD, "0 Finished"},
 };
 
+SCENE_TEST(the_replicas_are_released_before_the_stop_ends, CHECKING BY_DECANT, count_releases);
+
 /* Also plays the reconciler that records the workloads again when the status was discarded. */
 static void reconcile_and_record_again(struct dc_view *v, const json_t *snapshot, void *state,
                                        struct dc_outcome *out)
@@ -300,6 +312,9 @@ static const struct scene_case a_changed_workload_needs_its_own_dry_run[] = {
     {"it passes", "", "Stopping"},
     {"it is denied", "write.replicasets=denied", "Finished"},
 };
+
+SCENE_TEST(a_changed_workload_needs_its_own_dry_run, CHECKING "db.metadata.generation=2",
+           begin_again);
 
 static void describe_reports(struct scene *s)
 {
@@ -342,6 +357,8 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
      STARTED STARTED_EVENT},
 };
 
+SCENE_TEST(the_user_learns_of_the_downtime, CHECKING, describe_reports);
+
 static void describe_timer(struct scene *s)
 {
     run_reconciler(s, reconcile_with_fence);
@@ -355,6 +372,8 @@ static const struct scene_case a_wait_ends_at_the_deadline[] = {
     {"at a realistic date", "s.status.copy.stopTime=2026-01-01T00:00:00Z now=1767225657",
      "3000 ms"},
 };
+
+SCENE_TEST(a_wait_ends_at_the_deadline, CHECKING COPYING, describe_timer);
 
 static void find_restart_deadline(struct scene *s)
 {
@@ -373,23 +392,4 @@ static const struct scene_case the_alert_uses_the_earliest_deadline[] = {
     {"a snapshot and a restore", STOPPING RESTORE, "80"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(nothing_stops_until_every_check_has_passed, CHECKING, describe_step),
-        SCENE_TABLE(a_snapshot_takes_its_turn_and_hands_over_to_readiness,
-                    CHECKING PROVISIONED "s.status.copy.phase=Provisioning ", describe_queue),
-        SCENE_TABLE(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step),
-        SCENE_TABLE(only_a_deleted_workload_is_not_started_again, CHECKING STARTING,
-                    describe_step),
-        SCENE_TABLE(the_replicas_are_released_before_the_stop_ends, CHECKING BY_DECANT,
-                    count_releases),
-        SCENE_TABLE(a_changed_workload_needs_its_own_dry_run,
-                    CHECKING "db.metadata.generation=2", begin_again),
-        SCENE_TABLE(the_user_learns_of_the_downtime, CHECKING, describe_reports),
-        SCENE_TABLE(a_wait_ends_at_the_deadline, CHECKING COPYING, describe_timer),
-        SCENE_TABLE(the_alert_uses_the_earliest_deadline, CHECKING, find_restart_deadline),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(the_alert_uses_the_earliest_deadline, CHECKING, find_restart_deadline);

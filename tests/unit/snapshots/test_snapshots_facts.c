@@ -2,6 +2,7 @@
 /* test_snapshots_facts.c - which objects count as parts of a snapshot or a schedule. */
 #include "schedule_scene.h"
 
+#include "lib/test.h"
 #include "runtime/move_names.h"
 #include "runtime/schedule/schedule.h"
 #include "snapshots/controller.h"
@@ -44,7 +45,7 @@ static void reconcile_snapshot(struct scene *s)
     "c.spec.dataSourceRef={'kind':'Clone','name':'c'} clone.kind=Clone clone.metadata.name=c " \
     "clone.spec={'exact':true,'source':{'name':'data'}} "
 
-static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **state)
+TEST(a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots)
 {
     static const struct scene_case rows[] = {
         {"its ready VolumeSnapshot", "", "Succeeded"},
@@ -63,11 +64,10 @@ static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **s
          "failure Failed"},
     };
 
-    (void)state;
     scene_check(TAKEN, rows, DC_LEN(rows), reconcile_snapshot);
 }
 
-static void a_rolling_snapshot_captures_only_the_group_that_is_stopped(void **state)
+TEST(a_rolling_snapshot_captures_only_the_group_that_is_stopped)
 {
     static const struct scene_case rows[] = {
         {"its turn", "", "create:VolumeSnapshot InProgress"},
@@ -86,7 +86,6 @@ static void a_rolling_snapshot_captures_only_the_group_that_is_stopped(void **st
          "patch:c InProgress"},
     };
 
-    (void)state;
     scene_check(TAKEN "v1=null s1.status.copy={'phase':'Copying','startTime':'t'} ", rows,
                 DC_LEN(rows), reconcile_snapshot);
 }
@@ -104,7 +103,7 @@ static void reconcile_schedule(struct scene *s)
     "s1.status.schedule=null s1.metadata.name=db-20260103-000000 " \
     "s1.metadata.creationTimestamp=2026-01-03T00:00:00Z db.status.phase=Scheduled "
 
-static void a_schedule_deletes_only_its_own_snapshots(void **state)
+TEST(a_schedule_deletes_only_its_own_snapshots)
 {
     static const struct scene_case rows[] = {
         {"the oldest is deleted", "", "delete:s1"},
@@ -126,7 +125,6 @@ static void a_schedule_deletes_only_its_own_snapshots(void **state)
         {"another name prefix", UNMARKED "s1.metadata.name=mine-20260103-000000", ""},
     };
 
-    (void)state;
     scene_check(SCHEDULE KEEPS_TWO, rows, DC_LEN(rows), reconcile_schedule);
 }
 
@@ -155,7 +153,7 @@ static void describe_schedule(struct scene *s)
         "s1.status.copy={'phase':'Finished','endTime':'1970-01-02T00:01:00Z'} "
 #define ROLLING "db.spec.copy.rolling=true "
 
-static void a_schedule_allows_for_each_stop_and_repeats_none(void **state)
+TEST(a_schedule_allows_for_each_stop_and_repeats_none)
 {
     static const struct scene_case rows[] = {
         {"refused before any stop", "", "LastFailed retries 10"},
@@ -165,18 +163,5 @@ static void a_schedule_allows_for_each_stop_and_repeats_none(void **state)
          "LastFailed 30"},
     };
 
-    (void)state;
     scene_check(STOPPING, rows, DC_LEN(rows), describe_schedule);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots),
-        cmocka_unit_test(a_rolling_snapshot_captures_only_the_group_that_is_stopped),
-        cmocka_unit_test(a_schedule_deletes_only_its_own_snapshots),
-        cmocka_unit_test(a_schedule_allows_for_each_stop_and_repeats_none),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
  * test_snapshots_freeze.c - hooks around a snapshot, in a small world: whenever a controller dies, the pods are thawed in
  * the end, and what is said to have been taken while they were frozen was.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/plan.h"
 
 enum { VOLUMES = 2, STEPS = 60 };
@@ -209,9 +204,8 @@ static void run_world(struct world *w, int dies, bool after)
     }
 }
 
-static void a_crash_at_any_step_leaves_nothing_frozen(void **state)
+TEST(a_crash_at_any_step_leaves_nothing_frozen)
 {
-    (void)state;
     for (int dies = -1; dies < 16; dies++)
         for (int after = 0; after < 2; after++) {
             struct world w = make_world();
@@ -224,9 +218,8 @@ static void a_crash_at_any_step_leaves_nothing_frozen(void **state)
         }
 }
 
-static void a_deletion_at_any_step_leaves_nothing_frozen(void **state)
+TEST(a_deletion_at_any_step_leaves_nothing_frozen)
 {
-    (void)state;
     for (int steps = 0; steps < 12; steps++) {
         struct world w = make_world();
         struct dc_ws_observed o;
@@ -247,7 +240,7 @@ static void a_deletion_at_any_step_leaves_nothing_frozen(void **state)
     }
 }
 
-static void each_hook_failure_has_its_phase_and_indication(void **state)
+TEST(each_hook_failure_has_its_phase_and_indication)
 {
     static const struct {
         enum dc_ws_hook_result pre, post;
@@ -272,7 +265,6 @@ static void each_hook_failure_has_its_phase_and_indication(void **state)
          ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w = make_world();
 
@@ -295,9 +287,8 @@ static void each_hook_failure_has_its_phase_and_indication(void **state)
  * The pod's node is down. The snapshot fails, but stays until the pod is thawed, even if it is
  * deleted.
  */
-static void a_snapshot_is_kept_until_an_unreachable_pod_is_thawed(void **state)
+TEST(a_snapshot_is_kept_until_an_unreachable_pod_is_thawed)
 {
-    (void)state;
     for (int deleted = 0; deleted < 2; deleted++) {
         struct world w = make_world();
 
@@ -316,9 +307,8 @@ static void a_snapshot_is_kept_until_an_unreachable_pod_is_thawed(void **state)
 }
 
 /* The pods are thawed at the limit, and the volumes wait for the hook until the deadline. */
-static void a_slow_pre_hook_is_still_followed_by_a_thaw(void **state)
+TEST(a_slow_pre_hook_is_still_followed_by_a_thaw)
 {
-    (void)state;
     for (int ends = 0; ends < 2; ends++) {
         struct world w = make_world();
 
@@ -335,11 +325,10 @@ static void a_slow_pre_hook_is_still_followed_by_a_thaw(void **state)
 }
 
 /* While it waits for its hook to end, it does not block other snapshots of the pods. */
-static void a_deletion_during_a_pre_hook_still_thaws(void **state)
+TEST(a_deletion_during_a_pre_hook_still_thaws)
 {
     struct world w = make_world();
 
-    (void)state;
     w.pre_result = DC_WS_HOOK_RUNNING;
     run_world(&w, -1, false);
     w.deleted = w.pending = true;
@@ -347,22 +336,20 @@ static void a_deletion_during_a_pre_hook_still_thaws(void **state)
     assert_true(w.held && w.frozen_id == 0);
 }
 
-static void a_tolerated_hook_failure_is_reported(void **state)
+TEST(a_tolerated_hook_failure_is_reported)
 {
     struct world w = make_world();
 
-    (void)state;
     w.ignored_text = "exit code 1";
     run_world(&w, -1, false);
     assert_int_equal(w.phase, DC_WS_SUCCEEDED);
     assert_string_equal(w.indication, "PreHookFailed");
 }
 
-static void two_snapshots_of_one_workload_freeze_it_in_turn(void **state)
+TEST(two_snapshots_of_one_workload_freeze_it_in_turn)
 {
     struct world w = make_world();
 
-    (void)state;
     w.holder = "other";
     run_world(&w, -1, false);
     assert_int_equal(w.pre_runs, 0);
@@ -374,11 +361,10 @@ static void two_snapshots_of_one_workload_freeze_it_in_turn(void **state)
 }
 
 /* None waits so long that it misses its deadline. */
-static void only_a_few_workloads_are_frozen_at_a_time(void **state)
+TEST(only_a_few_workloads_are_frozen_at_a_time)
 {
     struct world w = make_world();
 
-    (void)state;
     w.others = 3;
     run_world(&w, -1, false);
     assert_int_equal(w.phase, DC_WS_SUCCEEDED);
@@ -390,21 +376,4 @@ static void only_a_few_workloads_are_frozen_at_a_time(void **state)
     run_world(&w, -1, false); /* 150 of 300 seconds are over */
     assert_int_equal(w.phase, DC_WS_SUCCEEDED);
     assert_true(w.taken_frozen[0] && w.taken_frozen[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_crash_at_any_step_leaves_nothing_frozen),
-        cmocka_unit_test(a_deletion_at_any_step_leaves_nothing_frozen),
-        cmocka_unit_test(each_hook_failure_has_its_phase_and_indication),
-        cmocka_unit_test(a_snapshot_is_kept_until_an_unreachable_pod_is_thawed),
-        cmocka_unit_test(a_slow_pre_hook_is_still_followed_by_a_thaw),
-        cmocka_unit_test(a_deletion_during_a_pre_hook_still_thaws),
-        cmocka_unit_test(a_tolerated_hook_failure_is_reported),
-        cmocka_unit_test(two_snapshots_of_one_workload_freeze_it_in_turn),
-        cmocka_unit_test(only_a_few_workloads_are_frozen_at_a_time),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

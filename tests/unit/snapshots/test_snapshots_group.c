@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_group.c - whether there is one VolumeGroupSnapshot of all volumes, and what becomes of its VolumeSnapshots. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/objects.h"
 
 static json_t *parse(const char *text)
@@ -26,7 +21,7 @@ static json_t *parse(const char *text)
     ",\"annotations\":{\"groupsnapshot.storage.kubernetes.io/is-default-class\":\"true\"}"
 #define TWO "[{\"claimName\":\"a\"},{\"claimName\":\"b\"}]"
 
-static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
+TEST(a_group_snapshot_is_chosen_or_its_absence_explained)
 {
     static const struct {
         const char *volumes, *classes, *reason,
@@ -48,7 +43,6 @@ static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
                                       "\"b\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}},"
                                       "\"far\":{\"spec\":{\"csi\":{\"driver\":\"other\"}}}}");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *volumes = parse(rows[i].volumes);
         dc_autojson json_t *classes = rows[i].classes ? parse(rows[i].classes) : NULL;
@@ -67,7 +61,7 @@ static void a_group_snapshot_is_chosen_or_its_absence_explained(void **state)
 }
 
 /* A patch adds the label to the PVCs, and another removes it. */
-static void a_group_selects_its_pvcs_by_label(void **state)
+TEST(a_group_selects_its_pvcs_by_label)
 {
     dc_autojson json_t *snapshot =
         parse("{\"metadata\":{\"name\":\"s\",\"namespace\":\"n\",\"uid\":\"u\"},\"status\":{"
@@ -89,7 +83,6 @@ static void a_group_selects_its_pvcs_by_label(void **state)
     dc_autojson json_t *add = dc_ws_group_label_patch(snapshot, true);
     dc_autojson json_t *remove = dc_ws_group_label_patch(snapshot, false);
 
-    (void)state;
     assert_true(json_equal(group, expected));
     assert_true(json_equal(add, on) && json_equal(remove, off));
 }
@@ -99,7 +92,7 @@ static void a_group_selects_its_pvcs_by_label(void **state)
     "\"}]},\"spec\":{\"source\":{\"persistentVolumeClaimName\":\"" claim "\"}},\"status\":{" \
     "\"readyToUse\":" ready ",\"restoreSize\":\"1Gi\"}}"
 
-static void the_snapshots_of_a_group_are_found_by_their_owner(void **state)
+TEST(the_snapshots_of_a_group_are_found_by_their_owner)
 {
     dc_autojson json_t *volumes =
         parse("[{\"claimName\":\"a\",\"volumeSnapshotName\":\"ours\","
@@ -114,21 +107,9 @@ static void the_snapshots_of_a_group_are_found_by_their_owner(void **state)
         parse("[{\"claimName\":\"a\",\"volumeSnapshotName\":\"sa\",\"restoreSize\":\"1Gi\"},{"
               "\"claimName\":\"b\",\"volumeSnapshotName\":\"sb\",\"restoreSize\":\"1Gi\"}]");
 
-    (void)state;
     dc_ws_group_find_members(volumes, group, first);
     assert_false(dc_ws_group_has_all_members(volumes));
     dc_ws_group_find_members(volumes, group, second);
     assert_true(dc_ws_group_has_all_members(volumes));
     assert_true(json_equal(volumes, expected));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_group_snapshot_is_chosen_or_its_absence_explained),
-        cmocka_unit_test(a_group_selects_its_pvcs_by_label),
-        cmocka_unit_test(the_snapshots_of_a_group_are_found_by_their_owner),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_group_decisions.c - a snapshot's parts, and when its group is deleted. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +44,7 @@ static void plan_group(struct scene *s)
     "tried=true used=true labelled=true has_finalizer=true exists=true "
 #define READY "cut=true cleaned=true ready=true "
 
-static void a_group_is_created_only_for_labelled_pvcs(void **state)
+TEST(a_group_is_created_only_for_labelled_pvcs)
 {
     static const struct scene_case rows[] = {
         {"ready to create", "", "create-group"},
@@ -59,11 +60,10 @@ static void a_group_is_created_only_for_labelled_pvcs(void **state)
         {"a refusal before the finalizer", "refusal=x action=add-finalizer", "rest fallback x"},
     };
 
-    (void)state;
     scene_check(GROUP "exists=false action=create", rows, DC_LEN(rows), plan_group);
 }
 
-static void a_group_is_abandoned_only_before_it_is_taken(void **state)
+TEST(a_group_is_abandoned_only_before_it_is_taken)
 {
     static const struct scene_case rows[] = {
         {"waiting for the group", "", "rest wait=30"},
@@ -83,11 +83,10 @@ static void a_group_is_abandoned_only_before_it_is_taken(void **state)
         {"taken before the thaw", "cut=true action=thaw", "thaw"},
     };
 
-    (void)state;
     scene_check(GROUP, rows, DC_LEN(rows), plan_group);
 }
 
-static void only_a_failed_or_abandoned_group_is_deleted(void **state)
+TEST(only_a_failed_or_abandoned_group_is_deleted)
 {
     static const struct scene_case rows[] = {
         {"the snapshot has failed", "phase=Failed action=delete", "delete-group"},
@@ -106,7 +105,6 @@ static void only_a_failed_or_abandoned_group_is_deleted(void **state)
         {"an abandoned group is gone", READY "used=false exists=false", "rest"},
     };
 
-    (void)state;
     scene_check(GROUP, rows, DC_LEN(rows), plan_group);
 }
 
@@ -138,7 +136,7 @@ static void judge_part(struct scene *s)
     "v.metadata.ownerReferences=[{'uid':'g'}] v.spec.source.persistentVolumeClaimName=a " \
     "v.status={'readyToUse':true,'creationTime':'t'} v#" DC_WS_LABEL_UID "=w "
 
-static void a_name_or_an_owner_alone_does_not_make_a_group_member(void **state)
+TEST(a_name_or_an_owner_alone_does_not_make_a_group_member)
 {
     static const struct scene_case rows[] = {
         {"a member", "", "own member=v"},
@@ -159,18 +157,5 @@ static void a_name_or_an_owner_alone_does_not_make_a_group_member(void **state)
          "own"},
     };
 
-    (void)state;
     scene_check(PART, rows, DC_LEN(rows), judge_part);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_group_is_created_only_for_labelled_pvcs),
-        cmocka_unit_test(a_group_is_abandoned_only_before_it_is_taken),
-        cmocka_unit_test(only_a_failed_or_abandoned_group_is_deleted),
-        cmocka_unit_test(a_name_or_an_owner_alone_does_not_make_a_group_member),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,10 @@
  * test_snapshots_group_plan.c - a VolumeGroupSnapshot in a small world: whenever a controller dies, or the snapshot is
  * deleted, the PVCs have lost their label in the end; and where there is no group, there are VolumeSnapshots.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/plan.h"
 
 enum { VOLUMES = 2, STEPS = 90 };
@@ -214,9 +209,8 @@ static void run_world(struct world *w, int dies, bool after)
     }
 }
 
-static void a_group_snapshot_succeeds_after_a_crash_at_any_step(void **state)
+TEST(a_group_snapshot_succeeds_after_a_crash_at_any_step)
 {
-    (void)state;
     for (int dies = -1; dies < 16; dies++)
         for (int variant = 0; variant < 4; variant++) {
             struct world w = make_world(variant & 1);
@@ -229,9 +223,8 @@ static void a_group_snapshot_succeeds_after_a_crash_at_any_step(void **state)
         }
 }
 
-static void a_deletion_at_any_step_leaves_no_label_and_nothing_frozen(void **state)
+TEST(a_deletion_at_any_step_leaves_no_label_and_nothing_frozen)
 {
-    (void)state;
     for (int steps = 0; steps < 14; steps++) {
         struct world w = make_world(steps & 1);
 
@@ -256,7 +249,7 @@ static void a_deletion_at_any_step_leaves_no_label_and_nothing_frozen(void **sta
 }
 
 /* The workload is frozen only once, until the VolumeSnapshots are taken. */
-static void a_failed_group_falls_back_to_volume_snapshots(void **state)
+TEST(a_failed_group_falls_back_to_volume_snapshots)
 {
     static const struct {
         bool hooked, refused, away;
@@ -267,7 +260,6 @@ static void a_failed_group_falls_back_to_volume_snapshots(void **state)
         {false, false, false, "no groups"}, {true, false, false, "no groups"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct world w = make_world(rows[i].hooked);
 
@@ -284,14 +276,13 @@ static void a_failed_group_falls_back_to_volume_snapshots(void **state)
 }
 
 /* The error clears by itself, however late it occurs. */
-static void a_brief_error_does_not_abandon_the_group(void **state)
+TEST(a_brief_error_does_not_abandon_the_group)
 {
     struct dc_ws_volume volumes[VOLUMES];
     struct world w = make_world(false);
     struct dc_ws_observed o;
     struct dc_ws_plan p;
 
-    (void)state;
     w.exists = w.held = w.labels = w.labelled = true;
     w.now_s = 20;
     w.error = "busy";
@@ -306,11 +297,10 @@ static void a_brief_error_does_not_abandon_the_group(void **state)
 }
 
 /* The label was removed from one PVC before the group was created. */
-static void a_missing_member_snapshot_is_not_awaited_forever(void **state)
+TEST(a_missing_member_snapshot_is_not_awaited_forever)
 {
     struct world w = make_world(false);
 
-    (void)state;
     w.loses_a_member = true;
     run_world(&w, -1, false);
     assert_int_equal(w.phase, DC_WS_FAILED);
@@ -318,14 +308,13 @@ static void a_missing_member_snapshot_is_not_awaited_forever(void **state)
 }
 
 /* This is tested after a success, and during a failure. */
-static void a_deleted_group_snapshot_is_noticed(void **state)
+TEST(a_deleted_group_snapshot_is_noticed)
 {
     struct dc_ws_volume volumes[VOLUMES];
     struct world w = make_world(false);
     struct dc_ws_observed o;
     struct dc_ws_plan p;
 
-    (void)state;
     run_world(&w, -1, false);
     w.exists = w.cut = false;
     observe(&w, volumes, &o);
@@ -334,18 +323,4 @@ static void a_deleted_group_snapshot_is_noticed(void **state)
     assert_string_equal(p.reason, "VolumeSnapshotMissing");
     assert_non_null(strstr(p.message, "a VolumeGroupSnapshot was deleted: group"));
     assert_int_equal(p.action, DC_WS_NO_ACTION);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_group_snapshot_succeeds_after_a_crash_at_any_step),
-        cmocka_unit_test(a_deletion_at_any_step_leaves_no_label_and_nothing_frozen),
-        cmocka_unit_test(a_failed_group_falls_back_to_volume_snapshots),
-        cmocka_unit_test(a_brief_error_does_not_abandon_the_group),
-        cmocka_unit_test(a_missing_member_snapshot_is_not_awaited_forever),
-        cmocka_unit_test(a_deleted_group_snapshot_is_noticed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_holds.c - which objects lose their owner under a hold, and get it back. */
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "snapshots/holds.h"
 #include "snapshots/objects.h"
 
@@ -61,6 +62,8 @@ static const struct scene_case held_data_has_no_owner[] = {
     {"it is an undo snapshot", OWNED("vs") "s.spec.undo={}", "settled"},
 };
 
+SCENE_TEST(held_data_has_no_owner, SNAPSHOT "s.spec.hold=true ", reconcile);
+
 static const struct scene_case released_data_gets_its_owner_back[] = {
     {"the marker goes first", MARKED, "unmark"},
     {"also after an uninstall", MARKED "s.metadata.finalizers=null", "unmark"},
@@ -76,12 +79,4 @@ static const struct scene_case released_data_gets_its_owner_back[] = {
     {"it was never held", "s.metadata.finalizers=null", "settled"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(held_data_has_no_owner, SNAPSHOT "s.spec.hold=true ", reconcile),
-        SCENE_TABLE(released_data_gets_its_owner_back, SNAPSHOT FINALIZER, reconcile),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(released_data_gets_its_owner_back, SNAPSHOT FINALIZER, reconcile);

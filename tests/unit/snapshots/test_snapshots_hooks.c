@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_hooks.c - the hooks that pods have in their annotations. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/initial_status.h"
 
 #define POD(name, phase, notes)                                               \
@@ -27,7 +22,7 @@ static json_t *parse(const char *text)
     return j;
 }
 
-static void hook_annotations_are_parsed_as_velero_does(void **state)
+TEST(hook_annotations_are_parsed_as_velero_does)
 {
     static const struct {
         const char *pods, *expected;
@@ -51,7 +46,6 @@ static void hook_annotations_are_parsed_as_velero_does(void **state)
     dc_autojson json_t *volumes = parse("[{\"claimName\":\"a\"}]");
     dc_autojson json_t *others = parse("[{\"claimName\":\"b\"}]");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *pods = parse(rows[i].pods), *expected = parse(rows[i].expected);
         dc_autojson json_t *hooks = dc_ws_find_hooks(pods, volumes, "pre");
@@ -62,7 +56,7 @@ static void hook_annotations_are_parsed_as_velero_does(void **state)
     }
 }
 
-static void hook_timeouts_are_parsed_as_go_durations(void **state)
+TEST(hook_timeouts_are_parsed_as_go_durations)
 {
     static const struct {
         const char *text;
@@ -70,12 +64,11 @@ static void hook_timeouts_are_parsed_as_go_durations(void **state)
     } rows[] = {{"30s", 30}, {"1m30s", 90}, {"500ms", 1}, {"1h", 3600}, {"300", 0},
                 {"", 0},     {"s", 0},      {"-5s", 0},   {"5w", 0}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
         assert_int_equal(dc_ws_parse_hook_timeout(rows[i].text), rows[i].s);
 }
 
-static void snapshots_with_hooks_in_the_same_pod_are_detected(void **state)
+TEST(snapshots_with_hooks_in_the_same_pod_are_detected)
 {
     static const struct {
         const char *a, *b;
@@ -90,22 +83,10 @@ static void snapshots_with_hooks_in_the_same_pod_are_detected(void **state)
         {"{}", "{\"preHooks\":[{\"podName\":\"p\"}]}", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *a = parse(rows[i].a), *b = parse(rows[i].b);
 
         assert_int_equal(dc_ws_share_hooks(a, b), rows[i].shared);
         assert_int_equal(dc_ws_share_hooks(b, a), rows[i].shared);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hook_annotations_are_parsed_as_velero_does),
-        cmocka_unit_test(snapshots_with_hooks_in_the_same_pod_are_detected),
-        cmocka_unit_test(hook_timeouts_are_parsed_as_go_durations),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_initial_status.c - what a new snapshot takes and records, and what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/names.h"
 #include "snapshots/initial_status.h"
 
@@ -62,7 +57,7 @@ static json_t *begin(const char *named, const char *claims, const char *classes,
     return status;
 }
 
-static void refusals_say_what_to_do(void **state)
+TEST(refusals_say_what_to_do)
 {
     static const struct {
         const char *named, *claims, *classes, *reason, *text;
@@ -82,7 +77,6 @@ static void refusals_say_what_to_do(void **state)
          "SeveralSnapshotClasses", "has 2 VolumeSnapshotClasses"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_refusal refusal;
 
@@ -92,12 +86,11 @@ static void refusals_say_what_to_do(void **state)
     }
 }
 
-static void a_source_with_too_many_volumes_is_refused(void **state)
+TEST(a_source_with_too_many_volumes_is_refused)
 {
     dc_autojson json_t *names = json_array();
     struct dc_ws_refusal refusal;
 
-    (void)state;
     for (int i = 0; i <= DC_WS_VOLUMES; i++)
         assert_int_equal(json_array_append_new(names, json_sprintf("c%d", i)), 0);
     dc_autofree char *text = dc_json_text(names);
@@ -109,7 +102,7 @@ static void a_source_with_too_many_volumes_is_refused(void **state)
  * Covers the default class among several, a volume that cannot be snapshotted, and a running
  * pod.
  */
-static void the_initial_status_records_volumes_exclusions_and_indications(void **state)
+TEST(the_initial_status_records_volumes_exclusions_and_indications)
 {
     struct dc_ws_refusal refusal;
     dc_autojson json_t *status =
@@ -129,7 +122,6 @@ static void the_initial_status_records_volumes_exclusions_and_indications(void *
         "{\"replicas\":2}}}");
     dc_autojson json_t *indications = NULL, *excluded = NULL;
 
-    (void)state;
     assert_non_null(status);
     indications = json_incref(json_object_get(status, "sourceIndications"));
     excluded = json_incref(json_object_get(status, "excludedVolumes"));
@@ -145,7 +137,7 @@ static void the_initial_status_records_volumes_exclusions_and_indications(void *
     assert_non_null(dc_json_find(indications, "indication", "PartialSnapshot"));
 }
 
-static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
+TEST(a_vm_is_frozen_only_with_a_guest_agent)
 {
 #define INSTANCE(conditions) "{\"status\":{\"conditions\":[" conditions "]}}"
 #define IS(type)             "{\"type\":\"" type "\",\"status\":\"True\"}"
@@ -182,7 +174,6 @@ static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
     dc_autojson json_t *volumes =
         parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\",\"fsType\":\"ext4\"}}}}");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *instance = rows[i].instance ? parse(rows[i].instance) : NULL;
         const struct dc_ws_findings f = {machine, claims,   pods, volumes,
@@ -203,7 +194,7 @@ static void a_vm_is_frozen_only_with_a_guest_agent(void **state)
     }
 }
 
-static void a_refusal_mentions_a_pvc_rather_than_other_volumes(void **state)
+TEST(a_refusal_mentions_a_pvc_rather_than_other_volumes)
 {
     dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
     const struct dc_ws_findings f = {.claims = claims};
@@ -212,7 +203,6 @@ static void a_refusal_mentions_a_pvc_rather_than_other_volumes(void **state)
                                   parse("[{\"name\":\"logs\",\"reason\":\"NotAClaim\"}]")};
     struct dc_ws_refusal refusal;
 
-    (void)state;
     assert_null(dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal));
     assert_non_null(strstr(refusal.message, "; logs: "));
     assert_int_equal(json_array_append_new(found.claims, json_string("a")), 0);
@@ -221,7 +211,7 @@ static void a_refusal_mentions_a_pvc_rather_than_other_volumes(void **state)
     assert_non_null(strstr(refusal.message, "--stop"));
 }
 
-static void limitations_of_the_storage_become_indications(void **state)
+TEST(limitations_of_the_storage_become_indications)
 {
     static const struct {
         const char *driver, *path, *pods, *present, *absent;
@@ -237,7 +227,6 @@ static void limitations_of_the_storage_become_indications(void **state)
     };
     dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *pods = parse(rows[i].pods);
         dc_autojson json_t *classes =
@@ -258,18 +247,4 @@ static void limitations_of_the_storage_become_indications(void **state)
         if (!text || !strstr(text, rows[i].present) || strstr(text, rows[i].absent))
             fail_msg("row %zu", i);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_refusal_mentions_a_pvc_rather_than_other_volumes),
-        cmocka_unit_test(limitations_of_the_storage_become_indications),
-        cmocka_unit_test(a_vm_is_frozen_only_with_a_guest_agent),
-        cmocka_unit_test(refusals_say_what_to_do),
-        cmocka_unit_test(a_source_with_too_many_volumes_is_refused),
-        cmocka_unit_test(the_initial_status_records_volumes_exclusions_and_indications),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 /* test_snapshots_limit.c - which snapshot a schedule evicts from a volume at its limit. */
 #include "schedule_scene.h"
 
+#include "lib/test.h"
 #include "runtime/storage/traits.h"
 #include "snapshots/objects.h"
 #include "snapshots/snapshot_limit.h"
@@ -64,7 +65,7 @@ static void make_room(struct scene *s)
         scene_add(s, true, "-%s", dc_json_str(item, "name"));
 }
 
-static void an_eviction_needs_evidence_of_the_limit(void **state)
+TEST(an_eviction_needs_evidence_of_the_limit)
 {
     static const struct scene_case rows[] = {
         {"nothing is starting", "", ""},
@@ -94,13 +95,12 @@ static void an_eviction_needs_evidence_of_the_limit(void **state)
         {"an error after it was taken", REJECTED "v4.status.creationTime=t", ""},
     };
 
-    (void)state;
     scene_check(FULL, rows, DC_LEN(rows), make_room);
 }
 
 #define CONFIRMED "confirmed=true "
 
-static void only_a_dispensable_snapshot_that_makes_room_is_evicted(void **state)
+TEST(only_a_dispensable_snapshot_that_makes_room_is_evicted)
 {
     static const struct scene_case rows[] = {
         {"the oldest is held", "s1.spec.hold=true", "waits record:s4,s2"},
@@ -125,11 +125,10 @@ static void only_a_dispensable_snapshot_that_makes_room_is_evicted(void **state)
          "c3.spec.volumeSnapshotRef.namespace=decant-volumes", AWAITS_DELETION},
     };
 
-    (void)state;
     scene_check(FULL REJECTED CONFIRMED, rows, DC_LEN(rows), make_room);
 }
 
-static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
+TEST(an_eviction_is_not_repeated_until_it_has_helped)
 {
     static const struct scene_case rows[] = {
         {"the recorded eviction is carried out", RECORD "{'neededBy':'s4','snapshotName':'s1'}",
@@ -151,7 +150,6 @@ static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
          "SnapshotLimitReached"},
     };
 
-    (void)state;
     scene_check(FULL REJECTED CONFIRMED, rows, DC_LEN(rows), make_room);
 }
 
@@ -163,7 +161,7 @@ static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
            "v.kind=VolumeSnapshot v.metadata.name=workloadsnapshot-s1-data v#" DC_WS_LABEL_UID \
            "=s1 "
 
-static void a_last_copy_gives_up_its_other_volumes(void **state)
+TEST(a_last_copy_gives_up_its_other_volumes)
 {
     static const struct scene_case rows[] = {
         {"a last copy is chosen", "", "waits record:s4,s1"},
@@ -185,7 +183,6 @@ static void a_last_copy_gives_up_its_other_volumes(void **state)
          DROPPED "s1.status.excludedVolumes.0.reason=NoCSIDriver", "waits"},
     };
 
-    (void)state;
     scene_check(FULL REJECTED CONFIRMED LAST_COPIES, rows, DC_LEN(rows), make_room);
 }
 
@@ -216,7 +213,7 @@ static void search_without_memory(struct scene *s)
     scene_fail_each_allocation(s, search_groups);
 }
 
-static void no_group_is_taken_that_could_block_the_schedule(void **state)
+TEST(no_group_is_taken_that_could_block_the_schedule)
 {
     static const struct scene_case rows[] = {
         {"a group is a last copy", "", "s3"},
@@ -236,21 +233,7 @@ static void no_group_is_taken_that_could_block_the_schedule(void **state)
          EXPORT "e.status.snapshots=[{'name':'s3','schedule':{'uid':'db'}}]", ""},
     };
 
-    (void)state;
     scene_check(FULL GROUPS, rows, DC_LEN(rows), find_blocking_group);
     scene_check(FULL GROUPS, &(struct scene_case){"out of memory", "", ""}, 1,
                 search_without_memory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_eviction_needs_evidence_of_the_limit),
-        cmocka_unit_test(only_a_dispensable_snapshot_that_makes_room_is_evicted),
-        cmocka_unit_test(an_eviction_is_not_repeated_until_it_has_helped),
-        cmocka_unit_test(a_last_copy_gives_up_its_other_volumes),
-        cmocka_unit_test(no_group_is_taken_that_could_block_the_schedule),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

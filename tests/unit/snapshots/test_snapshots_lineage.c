@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_lineage.c - when a new PV continues the history of the one that it replaces. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "snapshots/lineage.h"
 
@@ -23,7 +24,7 @@ static void read_lineage(struct scene *s)
     scene_add(s, true, "%s", text ? json_string_value(text) : "none");
 }
 
-static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
+TEST(the_annotation_of_a_pvc_needs_evidence_on_its_pv)
 {
     static const struct scene_case rows[] = {
         {"a new history", "", "line=pv"},
@@ -48,7 +49,6 @@ static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
          "new" LINEAGE "after=a@1 " POPULATED "n/data pv" BY_BINDER, "line=pv"},
     };
 
-    (void)state;
     scene_check(NEW, rows, DC_LEN(rows), read_lineage);
 }
 
@@ -66,7 +66,7 @@ static void replace_volume(struct scene *s)
 #define UID(n) "00000000-0000-0000-0000-00000000000" #n
 #define SEVEN  UID(1) "," UID(2) "," UID(3) "," UID(4) "," UID(5) "," UID(6) "," UID(7)
 
-static void a_restore_records_the_histories_that_it_replaces(void **state)
+TEST(a_restore_records_the_histories_that_it_replaces)
 {
     static const struct scene_case rows[] = {
         {"another history is replaced", "", "line=a replaced=pv"},
@@ -83,7 +83,6 @@ static void a_restore_records_the_histories_that_it_replaces(void **state)
          "line=a replaced=" UID(0) "," SEVEN},
     };
 
-    (void)state;
     scene_check(NEW "item.claim" LINEAGE "line=a ", rows, DC_LEN(rows), replace_volume);
 }
 
@@ -105,7 +104,7 @@ static void watch_state(struct scene *s)
     }
 }
 
-static void a_state_is_handed_over_only_if_both_pvcs_existed_together(void **state)
+TEST(a_state_is_handed_over_only_if_both_pvcs_existed_together)
 {
     static const struct scene_case rows[] = {
         {"both exist", "", CONTINUED},
@@ -124,7 +123,6 @@ static void a_state_is_handed_over_only_if_both_pvcs_existed_together(void **sta
         {"the new PVC is being deleted", "new" DELETING, ""},
     };
 
-    (void)state;
     scene_check(NEW OLD "new" STATE "old" STATE, rows, DC_LEN(rows), watch_state);
 }
 
@@ -176,7 +174,7 @@ static void take_snapshot(struct scene *s)
                   : dc_json_annotation(claim, DC_ANNOTATION_LINEAGE));
 }
 
-static void a_restored_volume_continues_the_history_of_its_role(void **state)
+TEST(a_restored_volume_continues_the_history_of_its_role)
 {
     static const struct scene_case rows[] = {
         {"no evidence", "", "line=pv"},
@@ -214,11 +212,10 @@ static void a_restored_volume_continues_the_history_of_its_role(void **state)
          "s.status.volumes.0.claim" LINEAGE "'line=a alias=pv'", CONTINUED},
     };
 
-    (void)state;
     scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
 }
 
-static void a_migrated_volume_continues_the_history_of_its_role(void **state)
+TEST(a_migrated_volume_continues_the_history_of_its_role)
 {
     static const struct scene_case rows[] = {
         {"a finished volume migration", MIGRATED, CONTINUED},
@@ -249,11 +246,10 @@ static void a_migrated_volume_continues_the_history_of_its_role(void **state)
         {"the earlier PVC was no state", RUNNING NO_DISK "new" STATE, "line=pv"},
     };
 
-    (void)state;
     scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
 }
 
-static void a_recreated_pv_continues_the_history_of_its_pvc(void **state)
+TEST(a_recreated_pv_continues_the_history_of_its_pvc)
 {
     static const struct scene_case rows[] = {
         {"the same handle", "", "line=a alias=pv was=new"},
@@ -265,7 +261,6 @@ static void a_recreated_pv_continues_the_history_of_its_pvc(void **state)
         {"no handles", "pv.spec.csi=null cof-s=null", "line=pv"},
     };
 
-    (void)state;
     scene_check(REPLACED CUT("of-s", "h") "pv.spec.csi.volumeHandle=h "
                                           "s.status.volumes.0.claimName=new new" CREATED(1),
                 rows, DC_LEN(rows), take_snapshot);
@@ -307,7 +302,7 @@ static void list_volumes(struct scene *s)
     "vm=null snapshot.spec.source={'selector':{}} pod.kind=Pod " \
     "pod.spec.volumes=[{'persistentVolumeClaim':{'claimName':'old'}}] "
 
-static void a_replaced_pvc_that_is_terminating_stops_no_snapshot(void **state)
+TEST(a_replaced_pvc_that_is_terminating_stops_no_snapshot)
 {
     static const struct scene_case rows[] = {
         {"both state PVCs", "", "new old"},
@@ -320,21 +315,5 @@ static void a_replaced_pvc_that_is_terminating_stops_no_snapshot(void **state)
          "new"},
     };
 
-    (void)state;
     scene_check(NEW OLD OF_VM "new" STATE "old" STATE, rows, DC_LEN(rows), list_volumes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_annotation_of_a_pvc_needs_evidence_on_its_pv),
-        cmocka_unit_test(a_restore_records_the_histories_that_it_replaces),
-        cmocka_unit_test(a_state_is_handed_over_only_if_both_pvcs_existed_together),
-        cmocka_unit_test(a_restored_volume_continues_the_history_of_its_role),
-        cmocka_unit_test(a_migrated_volume_continues_the_history_of_its_role),
-        cmocka_unit_test(a_recreated_pv_continues_the_history_of_its_pvc),
-        cmocka_unit_test(a_replaced_pvc_that_is_terminating_stops_no_snapshot),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_membership.c - which snapshots a schedule owns, and their order. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <stdlib.h>
 
@@ -25,7 +26,7 @@ static void judge_snapshot(struct scene *s)
     scene_add(s, dc_snapshot_is_complete(scene_get(s, "a")), "complete");
 }
 
-static void a_label_alone_does_not_make_a_member(void **state)
+TEST(a_label_alone_does_not_make_a_member)
 {
     static const struct scene_case rows[] = {
         {"a complete member", "", "member complete"},
@@ -56,7 +57,6 @@ static void a_label_alone_does_not_make_a_member(void **state)
          "a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'Other'}]", "-complete"},
     };
 
-    (void)state;
     scene_check_differences(SCHEDULE, rows, DC_LEN(rows), judge_snapshot);
 }
 
@@ -71,7 +71,7 @@ static void list_members(struct scene *s)
     scene_add(s, order >= 0, "reversed");
 }
 
-static void sequence_numbers_count_more_than_clocks(void **state)
+TEST(sequence_numbers_count_more_than_clocks)
 {
     static const struct scene_case rows[] = {
         {"equal numbers and times", "", "a b"},
@@ -84,7 +84,6 @@ static void sequence_numbers_count_more_than_clocks(void **state)
         {"no members", "db.metadata.name=other", ""},
     };
 
-    (void)state;
     scene_check(SCHEDULE MEMBER("b"), rows, DC_LEN(rows), list_members);
 }
 
@@ -101,7 +100,7 @@ static void describe_adoption(struct scene *s)
               "record");
 }
 
-static void adoption_ends_with_the_last_unmarked_member(void **state)
+TEST(adoption_ends_with_the_last_unmarked_member)
 {
     static const struct scene_case rows[] = {
         {"only marked members", "", "2"},
@@ -115,7 +114,6 @@ static void adoption_ends_with_the_last_unmarked_member(void **state)
          "5"},
     };
 
-    (void)state;
     scene_check(SCHEDULE "db" CREATED(2) "a" CREATED(4), rows, DC_LEN(rows), describe_adoption);
 }
 
@@ -129,7 +127,7 @@ static void judge_request(struct scene *s)
     "a.status.schedule.request=r e.status.snapshots=[] " \
     "e.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} "
 
-static void a_requested_snapshot_is_awaited_until_it_is_stored(void **state)
+TEST(a_requested_snapshot_is_awaited_until_it_is_stored)
 {
     static const struct scene_case rows[] = {
         {"requested and not stored", "", "awaited"},
@@ -150,7 +148,6 @@ static void a_requested_snapshot_is_awaited_until_it_is_stored(void **state)
         {"a later one is stored", "e.status.snapshots.0.schedule={'uid':'db','number':3}", ""},
     };
 
-    (void)state;
     scene_check(SCHEDULE REQUESTED, rows, DC_LEN(rows), judge_request);
 }
 
@@ -168,11 +165,10 @@ static bool accept_and_exhaust_memory(const json_t *schedule, const json_t *snap
     return true;
 }
 
-static void no_partial_list_is_returned_without_memory(void **state)
+TEST(no_partial_list_is_returned_without_memory)
 {
     dc_autojson json_t *all = json_pack("[{}]");
 
-    (void)state;
     t_fault_arm(0);
     assert_null(dc_scheduled_select(all, accept_and_exhaust_memory, NULL));
     assert_true(t_fault_disarm());
@@ -183,32 +179,15 @@ static void no_partial_list_is_returned_without_memory(void **state)
     json_set_alloc_funcs(malloc, free);
 }
 
-static void a_time_beyond_the_calendar_is_left_out_of_the_name(void **state)
+TEST(a_time_beyond_the_calendar_is_left_out_of_the_name)
 {
     char name[DC_SCHEDULED_NAME_SIZE];
 
-    (void)state;
     assert_string_equal(dc_scheduled_name("db", INT64_MAX, name), "db-");
 }
 
-static void only_a_scheduled_name_suggests_a_removed_schedule(void **state)
+TEST(only_a_scheduled_name_suggests_a_removed_schedule)
 {
-    (void)state;
     assert_string_not_equal(dc_advise_on_removed_schedule("db-19700101-000001"), "");
     assert_string_equal(dc_advise_on_removed_schedule("monday"), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_label_alone_does_not_make_a_member),
-        cmocka_unit_test(sequence_numbers_count_more_than_clocks),
-        cmocka_unit_test(adoption_ends_with_the_last_unmarked_member),
-        cmocka_unit_test(a_requested_snapshot_is_awaited_until_it_is_stored),
-        cmocka_unit_test(no_partial_list_is_returned_without_memory),
-        cmocka_unit_test(a_time_beyond_the_calendar_is_left_out_of_the_name),
-        cmocka_unit_test(only_a_scheduled_name_suggests_a_removed_schedule),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_objects.c - VolumeSnapshots, and the status of a WorkloadSnapshot. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/objects.h"
 
 #define BEFORE "2026-01-31T12:00:00Z"
@@ -34,7 +29,7 @@ static json_t *make_snapshot(void)
         "\"" BEFORE "\"}]}}");
 }
 
-static void a_volume_snapshot_is_owned_by_its_workload_snapshot(void **state)
+TEST(a_volume_snapshot_is_owned_by_its_workload_snapshot)
 {
     dc_autojson json_t *snapshot = make_snapshot();
     dc_autojson json_t *vs = dc_ws_build_volume_snapshot(
@@ -47,11 +42,10 @@ static void a_volume_snapshot_is_owned_by_its_workload_snapshot(void **state)
         "\"kind\":\"WorkloadSnapshot\",\"name\":\"s\",\"uid\":\"u\"}]},\"spec\":{"
         "\"volumeSnapshotClassName\":\"x\",\"source\":{\"persistentVolumeClaimName\":\"a\"}}}");
 
-    (void)state;
     assert_true(json_equal(vs, expected));
 }
 
-static void the_status_follows_the_volumes(void **state)
+TEST(the_status_follows_the_volumes)
 {
     dc_autojson json_t *snapshot = make_snapshot();
     dc_autojson json_t *ready = parse("{\"status\":{\"readyToUse\":true,\"creationTime\":\"" CUT
@@ -71,7 +65,6 @@ static void the_status_follows_the_volumes(void **state)
               "\"Ready\",\"status\":\"False\",\"reason\":\"InProgress\",\"message\":\"m\","
               "\"lastTransitionTime\":\"" BEFORE "\"}]}");
 
-    (void)state;
     assert_true(json_equal(status, expected));
     /* The input is unchanged, and a second call gives the same result. */
     assert_string_equal(dc_json_text_or_empty(snapshot, "status.creationTime"), "");
@@ -81,7 +74,7 @@ static void the_status_follows_the_volumes(void **state)
 }
 
 /* The time of a snapshot is still known after its VolumeSnapshot is gone. */
-static void a_volume_that_is_gone_cannot_be_read(void **state)
+TEST(a_volume_that_is_gone_cannot_be_read)
 {
     dc_autojson json_t *snapshot =
         parse("{\"status\":{\"volumes\":[{\"claimName\":\"a\",\"readyToUse\":true,"
@@ -92,14 +85,13 @@ static void a_volume_that_is_gone_cannot_be_read(void **state)
     dc_autojson json_t *status = dc_ws_build_status(snapshot, volumes, &plan);
     const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 
-    (void)state;
     assert_false(dc_json_bool(volume, "readyToUse"));
     assert_string_equal(dc_json_text_or_empty(volume, "creationTime"), CUT);
     assert_string_equal(dc_json_text_or_empty(status, "creationTime"), CUT);
 }
 
 /* Its name is kept, so that it can be deleted. */
-static void the_status_records_an_abandoned_group(void **state)
+TEST(the_status_records_an_abandoned_group)
 {
     dc_autojson json_t *status = parse("{\"volumeGroupSnapshot\":{\"used\":true,\"name\":\"g\","
                                        "\"volumeGroupSnapshotClassName\":\"x\"}}");
@@ -108,19 +100,6 @@ static void the_status_records_an_abandoned_group(void **state)
               "\"GroupSnapshotFailed\",\"message\":\"why\"}}");
     const struct dc_ws_plan plan = {.group_reason = "GroupSnapshotFailed", .group_text = "why"};
 
-    (void)state;
     assert_true(dc_ws_record_plan_in_status(status, &plan, 0));
     assert_true(json_equal(status, expected));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_volume_snapshot_is_owned_by_its_workload_snapshot),
-        cmocka_unit_test(the_status_follows_the_volumes),
-        cmocka_unit_test(a_volume_that_is_gone_cannot_be_read),
-        cmocka_unit_test(the_status_records_an_abandoned_group),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

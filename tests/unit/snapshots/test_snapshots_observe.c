@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_observe.c - what belongs to a schedule or a snapshot, whatever names and labels say. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
@@ -96,9 +91,8 @@ static int64_t check_members(const char *phase, const char *adopted_until, const
     return dc_time_s(out.status, "adoptedUntil");
 }
 
-static void members_and_their_order(void **state)
+TEST_WITH(members_and_their_order, begin_view, end_view)
 {
-    (void)state;
     (void)add_snapshot("db-20260104-000000", DAY(4), "a", "this", 2);
     (void)add_snapshot("db-20990101-000000", DAY(9), "a", "this",
                        1); /* the clocks were wrong */
@@ -111,11 +105,10 @@ static void members_and_their_order(void **state)
     (void)check_members("Scheduled", DAY(2), "db-20990101-000000 db-20260104-000000");
 }
 
-static void those_of_an_earlier_release_are_adopted_once(void **state)
+TEST_WITH(those_of_an_earlier_release_are_adopted_once, begin_view, end_view)
 {
     int64_t day_4_ms;
 
-    (void)state;
     (void)add_snapshot("db-20260101-000000", DAY(1), "a", NULL, 0); /* of an earlier schedule */
     (void)add_snapshot("db-20260103-000000", DAY(3), "a", NULL, 0);
     (void)add_snapshot("db-20260104-000000", DAY(4), "a", NULL, 0);
@@ -131,11 +124,10 @@ static void those_of_an_earlier_release_are_adopted_once(void **state)
                         "db-20260103-000000 db-20260104-000000 db-20260107-000000");
 }
 
-static void time_to_live_spares_the_last_whole_one(void **state)
+TEST_WITH(time_to_live_spares_the_last_whole_one, begin_view, end_view)
 {
     const json_t *old = add_snapshot("old", DAY(3), "a", NULL, 0);
 
-    (void)state;
     (void)add_snapshot("other", DAY(4), "b", "another", 1);
     assert_true(dc_ws_is_exempt_from_ttl(view, old));
     const json_t *first = add_snapshot("first", DAY(4), "a", "this", 1);
@@ -152,11 +144,10 @@ static void time_to_live_spares_the_last_whole_one(void **state)
     assert_true(dc_ws_is_exempt_from_ttl(view, first));
 }
 
-static void what_is_being_read_is_spared(void **state)
+TEST_WITH(what_is_being_read_is_spared, begin_view, end_view)
 {
     json_t *one = add_snapshot("one", DAY(3), "a", NULL, 0);
 
-    (void)state;
     (void)json_object_clear(dc_json_at(one, "metadata.labels"));
     (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, one);
     add_reader(DC_KUBE_WORKLOADRESTORE, "theirs", json_pack("{ss}", "snapshotName", "one"),
@@ -179,7 +170,7 @@ static void what_is_being_read_is_spared(void **state)
     }
 }
 
-static void a_matching_name_does_not_make_a_volume_snapshot_ours(void **state)
+TEST(a_matching_name_does_not_make_a_volume_snapshot_ours)
 {
     static const struct {
         const char *was_cut, *owner, *claim, *cut;
@@ -193,7 +184,6 @@ static void a_matching_name_does_not_make_a_volume_snapshot_ours(void **state)
     };
     dc_autojson json_t *snapshot = json_pack("{s{ss}}", "metadata", "uid", "u");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *volume =
             json_pack("{ss ss*}", "claimName", "a", "creationTime", rows[i].was_cut);
@@ -207,7 +197,7 @@ static void a_matching_name_does_not_make_a_volume_snapshot_ours(void **state)
     }
 }
 
-static void an_owner_reference_alone_does_not_make_a_group_member(void **state)
+TEST(an_owner_reference_alone_does_not_make_a_group_member)
 {
     dc_autojson json_t *group = json_pack("{s{ss}}", "metadata", "uid", "g");
     dc_autojson json_t *volumes =
@@ -217,23 +207,6 @@ static void an_owner_reference_alone_does_not_make_a_group_member(void **state)
                   "ownerReferences", "uid", "g", "spec", "volumeSnapshotClassName", "c",
                   "source", "persistentVolumeClaimName", "a", "status", "readyToUse", true);
 
-    (void)state;
     dc_ws_group_find_members(volumes, group, all);
     assert_false(dc_ws_group_has_all_members(volumes));
-}
-
-#define WITH_VIEW(test) cmocka_unit_test_setup_teardown(test, begin_view, end_view)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WITH_VIEW(members_and_their_order),
-        WITH_VIEW(those_of_an_earlier_release_are_adopted_once),
-        WITH_VIEW(time_to_live_spares_the_last_whole_one),
-        WITH_VIEW(what_is_being_read_is_spared),
-        cmocka_unit_test(a_matching_name_does_not_make_a_volume_snapshot_ours),
-        cmocka_unit_test(an_owner_reference_alone_does_not_make_a_group_member),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_plan.c - what happens next to a WorkloadSnapshot, and what it says. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "snapshots/plan.h"
 
 static const char *const actions[] = {[DC_WS_NO_ACTION] = "rest",
@@ -40,7 +35,7 @@ static size_t make_volumes(const char *letters, struct dc_ws_volume *ret)
     return n;
 }
 
-static void each_state_gets_the_expected_action_and_phase(void **state)
+TEST(each_state_gets_the_expected_action_and_phase)
 {
     static const struct {
         const char *phase, *volumes;
@@ -71,7 +66,6 @@ static void each_state_gets_the_expected_action_and_phase(void **state)
         {"Succeeded", "RD", 900, "rest", "Succeeded", "VolumeSnapshotMissing", "vs"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_volume volumes[4];
         const struct dc_ws_observed o = {.phase = dc_ws_parse_phase(rows[i].phase),
@@ -94,7 +88,7 @@ static void each_state_gets_the_expected_action_and_phase(void **state)
     }
 }
 
-static void a_waiting_snapshot_is_checked_again_at_its_deadline(void **state)
+TEST(a_waiting_snapshot_is_checked_again_at_its_deadline)
 {
     struct dc_ws_volume volume;
     struct dc_ws_observed o = {.phase = DC_WS_IN_PROGRESS,
@@ -106,7 +100,6 @@ static void a_waiting_snapshot_is_checked_again_at_its_deadline(void **state)
                                .refusal = "the quota is used up"};
     struct dc_ws_plan p;
 
-    (void)state;
     dc_ws_plan_next(&o, &p);
     assert_int_equal(p.wait_s, 240);
     assert_non_null(strstr(p.message, "quota"));
@@ -115,12 +108,11 @@ static void a_waiting_snapshot_is_checked_again_at_its_deadline(void **state)
     assert_int_equal(p.wait_s, 3540);
 }
 
-static void an_unreadable_source_is_retried_until_the_deadline(void **state)
+TEST(an_unreadable_source_is_retried_until_the_deadline)
 {
     struct dc_ws_observed o = {.age_s = 299, .deadline_s = 300, .refusal = "too large"};
     struct dc_ws_plan p;
 
-    (void)state;
     dc_ws_plan_next(&o, &p);
     assert_int_equal(p.action, DC_WS_BEGIN);
     o.age_s = 300;
@@ -128,15 +120,4 @@ static void an_unreadable_source_is_retried_until_the_deadline(void **state)
     assert_int_equal(p.action, DC_WS_REFUSE);
     assert_string_equal(p.reason, "DeadlineExceeded");
     assert_non_null(strstr(p.message, "too large"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_state_gets_the_expected_action_and_phase),
-        cmocka_unit_test(a_waiting_snapshot_is_checked_again_at_its_deadline),
-        cmocka_unit_test(an_unreadable_source_is_retried_until_the_deadline),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

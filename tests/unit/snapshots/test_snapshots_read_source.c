@@ -4,6 +4,7 @@
  * must not make it omit a volume, a hook or a workload to stop.
  */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -131,6 +132,8 @@ static const struct scene_case a_snapshot_begins_only_with_every_response[] = {
     {"the user has stopped it", STOPPED_BY_RESTORE "r.status.stopped=false", WITH_REPLICAS(0)},
 };
 
+SCENE_TEST(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot);
+
 static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
     {"both kinds use the PVC", WORKLOAD("set", "StatefulSet"), "data stops=set stops=db"},
     {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
@@ -144,6 +147,8 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
      STOPPED_BY_RESTORE "s.spec.source={'kind':'Deployment','name':'db'}",
      "data stops=db workload.spec.replicas=0"},
 };
+
+SCENE_TEST(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot);
 
 static void describe_consistency(struct scene *s)
 {
@@ -191,6 +196,8 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
      "data logs UntestedStorage NoVolumeGroupSnapshots"},
 };
 
+SCENE_TEST(the_status_reflects_pods_instances_and_group_classes, SOURCE, describe_consistency);
+
 #define TRAIT(name) "own@" DC_PREFIX name " "
 #define OF_SCHEDULE                                                        \
     "s.metadata.name=night-20260131-020000 s#" DC_LABEL_SCHEDULE "=night " \
@@ -227,6 +234,11 @@ static const struct scene_case a_known_loss_must_be_accepted_by_name[] = {
     {"a schedule that Velero has restored",
      NEW_SCHEDULE "night@protection.decant.dev/identity=night/old", "data"},
 };
+
+SCENE_TEST(a_known_loss_must_be_accepted_by_name,
+           SOURCE OF_PVC
+           "s.spec.acceptedLosses=null own.kind=StorageClass pv.spec.storageClassName=own ",
+           begin_snapshot);
 
 static void record_workloads(struct scene *s)
 {
@@ -282,6 +294,9 @@ static const struct scene_case the_status_lists_the_workloads_to_stop[] = {
     {"a manual VM that runs", VM "runStrategy=Manual " VMI, "InUse"},
 };
 
+SCENE_TEST(the_status_lists_the_workloads_to_stop, WORKLOAD("db", "Deployment"),
+           record_workloads);
+
 static void record_run_state(struct scene *s)
 {
     const json_t *workload = scene_get(s, "source");
@@ -311,6 +326,8 @@ static const struct scene_case the_record_shows_how_to_start_each_workload[] = {
     {"a manual VM that runs", VM "runStrategy=Manual source.status.created=true",
      "1 Manual runs"},
 };
+
+SCENE_TEST(the_record_shows_how_to_start_each_workload, "", record_run_state);
 
 static void describe_pod(struct scene *s)
 {
@@ -360,6 +377,8 @@ static const struct scene_case every_pod_that_can_write_is_found[] = {
     {"another VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=web", IN_USE},
 };
 
+SCENE_TEST(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod);
+
 static void count_stopping_operations(struct scene *s)
 {
     scene_add(s, true, "snapshots=%zu restores=%zu",
@@ -372,25 +391,5 @@ static const struct scene_case stopping_operations_are_listed_by_kind[] = {
     {"a restore", "op.kind=WorkloadRestore", "snapshots=0 restores=1"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(stopping_operations_are_listed_by_kind, "op.status.stopped=true ",
-                    count_stopping_operations),
-        SCENE_TABLE(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod),
-        SCENE_TABLE(the_status_lists_the_workloads_to_stop, WORKLOAD("db", "Deployment"),
-                    record_workloads),
-        SCENE_TABLE(the_record_shows_how_to_start_each_workload, "", record_run_state),
-        SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
-        SCENE_TABLE(the_status_reflects_pods_instances_and_group_classes, SOURCE,
-                    describe_consistency),
-        SCENE_TABLE(
-            a_known_loss_must_be_accepted_by_name,
-            SOURCE OF_PVC
-            "s.spec.acceptedLosses=null own.kind=StorageClass pv.spec.storageClassName=own ",
-            begin_snapshot),
-        SCENE_TABLE(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(stopping_operations_are_listed_by_kind, "op.status.stopped=true ",
+           count_stopping_operations);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_readiness.c - the VolumeSnapshots and responses on which a snapshot succeeds. */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -67,12 +68,4 @@ static const struct scene_case a_snapshot_succeeds_only_if_every_volume_is_ready
      "InProgress"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_snapshot_succeeds_only_if_every_volume_is_ready, TAKEN,
-                    reconcile_snapshot),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_snapshot_succeeds_only_if_every_volume_is_ready, TAKEN, reconcile_snapshot);

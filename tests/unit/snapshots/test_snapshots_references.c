@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_references.c - what a workload needs besides its volumes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "lib/test.h"
 #include "workloads/workload.h"
 
 #define TEMPLATE(spec) "{\"spec\":{\"template\":{\"spec\":{" spec "}}}}"
 
-static void secrets_config_maps_and_accounts_of_pods_and_vms_are_found(void **state)
+TEST(secrets_config_maps_and_accounts_of_pods_and_vms_are_found)
 {
     static const struct {
         const char *workload, *expected;
@@ -47,7 +42,6 @@ static void secrets_config_maps_and_accounts_of_pods_and_vms_are_found(void **st
          "Secret/user Secret/net ConfigMap/c ServiceAccount/s Secret/keys "},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *workload = json_loads(rows[i].workload, 0, NULL);
         dc_autobuf struct dc_buf text = DC_BUF(4096);
@@ -63,12 +57,4 @@ static void secrets_config_maps_and_accounts_of_pods_and_vms_are_found(void **st
                         dc_json_text_or_empty(each, "name"));
         assert_string_equal(text.data, rows[i].expected);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(secrets_config_maps_and_accounts_of_pods_and_vms_are_found)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

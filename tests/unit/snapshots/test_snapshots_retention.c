@@ -4,6 +4,7 @@
 
 #include "chain/lineage.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 
 #define LINEAGE   ".status.volumes.0.claim@" DC_ANNOTATION_LINEAGE "="
 #define PARTIAL   ".status.excludedVolumes=[{'name':'logs'}] "
@@ -45,7 +46,7 @@ static void apply_retention(struct scene *s)
 
 #define KEEP_ONE "keep=1 "
 
-static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
+TEST(retention_deletes_the_oldest_dispensable_snapshot)
 {
     static const struct scene_case rows[] = {
         {"one is kept", "", "delete:s1"},
@@ -78,11 +79,10 @@ static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
          "delete:s1"},
     };
 
-    (void)state;
     scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
 }
 
-static void the_last_copy_of_a_pvc_is_kept(void **state)
+TEST(the_last_copy_of_a_pvc_is_kept)
 {
     static const struct scene_case rows[] = {
         {"only the oldest has a PVC", "s1.status.volumes.1.claimName=logs",
@@ -112,11 +112,10 @@ static void the_last_copy_of_a_pvc_is_kept(void **state)
         {"another volume's name", OF_POD CLAIMS("db-w"), "spare:s1"},
     };
 
-    (void)state;
     scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
 }
 
-static void a_snapshot_that_is_being_read_is_kept(void **state)
+TEST(a_snapshot_that_is_being_read_is_kept)
 {
     static const struct scene_case rows[] = {
         {"a restore reads it", RESTORE, "delete:s2"},
@@ -145,7 +144,6 @@ static void a_snapshot_that_is_being_read_is_kept(void **state)
         {"a PVC in another namespace", CLONE "c.metadata.namespace=m", "delete:s1"},
     };
 
-    (void)state;
     scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
 }
 
@@ -159,7 +157,7 @@ static void apply_ttl(struct scene *s)
     scene_add_outcome(s);
 }
 
-static void the_ttl_spares_held_read_and_last_snapshots(void **state)
+TEST(the_ttl_spares_held_read_and_last_snapshots)
 {
     static const struct scene_case rows[] = {
         {"expired", "", "delete:s1"},
@@ -183,7 +181,6 @@ static void the_ttl_spares_held_read_and_last_snapshots(void **state)
         {"no schedule, but being read", UNSCHEDULED RESTORE, ""},
     };
 
-    (void)state;
     scene_check(SCHEDULE EXPIRED, rows, DC_LEN(rows), apply_ttl);
 }
 
@@ -208,13 +205,12 @@ static void expire_without_memory(struct scene *s)
     }
 }
 
-static void a_failed_allocation_deletes_nothing(void **state)
+TEST(a_failed_allocation_deletes_nothing)
 {
     static const struct scene_case rows[] = {
         {"every allocation", "", ""},
     };
 
-    (void)state;
     scene_check(SCHEDULE, rows, DC_LEN(rows), expire_without_memory);
 }
 
@@ -229,7 +225,7 @@ static void describe_times(struct scene *s)
 
 #define STARTED "s1.status.startTime=1970-01-01T00:00:10Z s1.spec.deadlineSeconds=30 "
 
-static void a_snapshot_is_never_older_than_its_start(void **state)
+TEST(a_snapshot_is_never_older_than_its_start)
 {
     static const struct scene_case rows[] = {
         {"not taken yet", "", "0 until 40"},
@@ -238,11 +234,10 @@ static void a_snapshot_is_never_older_than_its_start(void **state)
          "10 until 40"},
     };
 
-    (void)state;
     scene_check(SCHEDULE STARTED, rows, DC_LEN(rows), describe_times);
 }
 
-static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **state)
+TEST(only_a_scheduled_run_that_stopped_nothing_counts_as_refused)
 {
     static const struct scene_case rows[] = {
         {"refused before the stop", "", "0 until 40 refused at 20"},
@@ -251,7 +246,6 @@ static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **s
         {"a requested run", "s1.status.schedule.request=x", "0 until 40"},
     };
 
-    (void)state;
     scene_check(SCHEDULE STARTED "s1.status.copy.endTime=1970-01-01T00:00:20Z ", rows,
                 DC_LEN(rows), describe_times);
 }
@@ -268,7 +262,7 @@ static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **s
     "s1.status.creationTime=1970-01-01T00:00:10Z s2.status.creationTime=1970-01-01T00:00:11Z " \
     "db.spec.lastCopyTTLSeconds="
 
-static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
+TEST(a_last_copy_is_released_by_its_backup_or_its_ttl)
 {
     static const struct scene_case rows[] = {
         {"a backup is the last copy", STORED, "delete:s1"},
@@ -292,7 +286,6 @@ static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
         {"only partial snapshots", TTL "1 s1" PARTIAL "s2" PARTIAL, "spare:s1"},
     };
 
-    (void)state;
     scene_check(SCHEDULE KEEP_ONE RECREATED, rows, DC_LEN(rows), apply_retention);
 }
 
@@ -307,7 +300,7 @@ static void describe_copies(struct scene *s)
     scene_add(s, dc_ws_is_held_or_read(s->view, scene_get(s, "s1")), "needed");
 }
 
-static void a_backup_can_replace_the_copies_of_a_snapshot(void **state)
+TEST(a_backup_can_replace_the_copies_of_a_snapshot)
 {
     static const struct scene_case rows[] = {
         {"not ready", "s1.status.conditions=[{'type':'Ready','message':'why'}]", ""},
@@ -321,23 +314,5 @@ static void a_backup_can_replace_the_copies_of_a_snapshot(void **state)
         {"a restore reads it", RESTORE, "needed"},
     };
 
-    (void)state;
     scene_check(SCHEDULE "s1.status.readyToUse=false ", rows, DC_LEN(rows), describe_copies);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_backup_can_replace_the_copies_of_a_snapshot),
-        cmocka_unit_test(retention_deletes_the_oldest_dispensable_snapshot),
-        cmocka_unit_test(the_last_copy_of_a_pvc_is_kept),
-        cmocka_unit_test(a_snapshot_that_is_being_read_is_kept),
-        cmocka_unit_test(the_ttl_spares_held_read_and_last_snapshots),
-        cmocka_unit_test(a_failed_allocation_deletes_nothing),
-        cmocka_unit_test(a_snapshot_is_never_older_than_its_start),
-        cmocka_unit_test(only_a_scheduled_run_that_stopped_nothing_counts_as_refused),
-        cmocka_unit_test(a_last_copy_is_released_by_its_backup_or_its_ttl),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_revision.c - a snapshot records the template that the pods run. */
 #include "lib/scene_server.h"
+#include "lib/test.h"
 
 #include "snapshots/controller.h"
 
@@ -85,6 +86,8 @@ static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
      "pv-old.spec.csi=null", "v2 data"},
 };
 
+SCENE_TEST(a_statefulset_is_recorded_as_it_runs, SET, begin_snapshot);
+
 #define REPLICA_SET(hash, number) \
     "db-" hash ".kind=ReplicaSet db-" hash "@deployment.kubernetes.io/revision=\"" number "\" " \
     OWNED("db-" hash) "db-" hash "." TEMPLATE(hash, "data") \
@@ -101,6 +104,8 @@ static const struct scene_case a_deployment_is_recorded_as_it_runs[] = {
     {"it has a canary", DEPLOYED_POD("b", "v1"), "v1 data mixed"},
     {"the ReplicaSets are denied", "read.replicasets=denied", "retries"},
 };
+
+SCENE_TEST(a_deployment_is_recorded_as_it_runs, DEPLOYMENT, begin_snapshot);
 
 static void record_again(struct scene *s)
 {
@@ -122,13 +127,4 @@ static const struct scene_case a_stop_records_the_end_of_a_rollout[] = {
     {"the source is PVCs", "s.status={}", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_statefulset_is_recorded_as_it_runs, SET, begin_snapshot),
-        SCENE_TABLE(a_deployment_is_recorded_as_it_runs, DEPLOYMENT, begin_snapshot),
-        SCENE_TABLE(a_stop_records_the_end_of_a_rollout, SET RECORDED, record_again),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_stop_records_the_end_of_a_rollout, SET RECORDED, record_again);

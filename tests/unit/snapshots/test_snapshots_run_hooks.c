@@ -3,17 +3,12 @@
  * test_snapshots_run_hooks.c - a thaw is the last thing that a pod sees. The clock, the timers and the pods are simulated;
  * as in Kubernetes, a command goes on when its caller has gone.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "kube/pod_exec.h"
+#include "lib/test.h"
 #include "snapshots/run_hooks.h"
 
 enum { PODS = 2, LIMIT_S = 10, TIMEOUT_S = 30, COMMANDS = 16, TIMERS = 4 };
@@ -277,12 +272,11 @@ static void check_thawed(struct pod slow, enum event event, int event_s)
     assert_in_range(w.pods[1].longest_s, 0, 2 * LIMIT_S);
 }
 
-static void thaw_is_last_in_any_order(void **state)
+TEST(thaw_is_last_in_any_order)
 {
     static const int times_s[] = {1, 5, LIMIT_S, LIMIT_S + 1, TIMEOUT_S, TIMEOUT_S + 1, 100};
     const size_t n = DC_LEN(times_s);
 
-    (void)state;
     for (size_t i = 0; i < n * n * n * 2; i++) {
         const struct pod slow = {.pre_s = times_s[i % n],
                                  .freezes_s = times_s[i / n % n],
@@ -293,9 +287,8 @@ static void thaw_is_last_in_any_order(void **state)
     }
 }
 
-static void a_pre_hook_fails_at_its_timeout_and_is_followed_further(void **state)
+TEST(a_pre_hook_fails_at_its_timeout_and_is_followed_further)
 {
-    (void)state;
     reset_world((struct pod){.pre_s = 3000, .freezes_s = 3000});
     dc_autojson json_t *snapshot = make_snapshot();
     const struct dc_ws_runs *runs = start_runs(snapshot, true);
@@ -314,7 +307,7 @@ static void a_pre_hook_fails_at_its_timeout_and_is_followed_further(void **state
     assert_int_equal(w.pods[0].thaws, 1);
 }
 
-static void a_failed_thaw_is_repeated(void **state)
+TEST(a_failed_thaw_is_repeated)
 {
     static const struct {
         int broken_until_s, away_until_s;
@@ -324,7 +317,6 @@ static void a_failed_thaw_is_repeated(void **state)
                 {0, 7200, true, true},
                 {9000, 0, true, false}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         reset_world((struct pod){.pre_s = 1,
                                  .freezes_s = 1,
@@ -348,9 +340,8 @@ static void a_failed_thaw_is_repeated(void **state)
     }
 }
 
-static void repeats_do_not_thaw_a_later_snapshot(void **state)
+TEST(repeats_do_not_thaw_a_later_snapshot)
 {
-    (void)state;
     reset_world((struct pod){.pre_s = 1, .freezes_s = 1});
     dc_autojson json_t *first = make_snapshot();
     struct dc_ws_runs *earlier = start_runs(first, false);
@@ -393,11 +384,10 @@ static struct dc_ws_runs *freeze_machine(int status)
 }
 
 /* KubeVirt stops its own timer when it is asked to thaw, also if that fails. */
-static void a_failed_thaw_of_a_vm_is_repeated(void **state)
+TEST(a_failed_thaw_of_a_vm_is_repeated)
 {
     struct dc_ws_runs *runs = freeze_machine(500);
 
-    (void)state;
     answer_machine(500, "no thaw");
     assert_string_equal(sum_up(runs).pre_text, "virtual machine vm: no freeze");
     answer_machine(200, "");
@@ -411,14 +401,7 @@ static void a_failed_thaw_of_a_vm_is_repeated(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thaw_is_last_in_any_order),
-        cmocka_unit_test(a_pre_hook_fails_at_its_timeout_and_is_followed_further),
-        cmocka_unit_test(a_failed_thaw_is_repeated),
-        cmocka_unit_test(repeats_do_not_thaw_a_later_snapshot),
-        cmocka_unit_test(a_failed_thaw_of_a_vm_is_repeated),
-    };
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = t_run_tests(NULL, NULL);
 
     dc_ws_runner_done(&w.runner);
     return failed;

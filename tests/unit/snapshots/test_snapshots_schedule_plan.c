@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_schedule_plan.c - when snapshots are taken on schedule, and which of them go. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "chain/lineage.h"
+#include "lib/test.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
@@ -76,7 +71,7 @@ static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
     return p;
 }
 
-static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
+TEST(a_schedule_takes_due_snapshots_and_deletes_old_ones)
 {
     static const struct {
         const char *schedule, *taken;
@@ -130,7 +125,6 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
         {"0 * * * *", "u1 g2 g3", NOON, NOON + 60, 1, "2", 0, "OnSchedule"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_member taken[TAKEN_MAX];
         struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
@@ -151,25 +145,23 @@ static void a_schedule_takes_due_snapshots_and_deletes_old_ones(void **state)
     }
 }
 
-static void a_degraded_snapshot_is_no_success(void **state)
+TEST(a_degraded_snapshot_is_no_success)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     const struct dc_ws_scheduled o = make_schedule("0 * * * *", "x1", taken);
     const struct dc_ws_schedule_plan p = make_plan(&o);
 
-    (void)state;
     assert_int_equal(p.success_s, 0);
     assert_string_equal(p.condition.message, "1: loss");
 }
 
-static void each_obstacle_of_a_schedule_has_its_reason(void **state)
+TEST(each_obstacle_of_a_schedule_has_its_reason)
 {
     struct dc_ws_scheduled o = {
         .now_s = NOON + HOUR, .last_s = NOON, .problem = "", .refusal = ""};
     struct dc_ws_schedule_plan p;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_schedule_parse("@hourly", &o.schedule, &err), 0);
     o.suspended = true;
     p = make_plan(&o);
@@ -187,7 +179,7 @@ static void each_obstacle_of_a_schedule_has_its_reason(void **state)
     assert_string_equal(p.condition.reason, "Refused");
 }
 
-static void a_missing_snapshot_becomes_overdue(void **state)
+TEST(a_missing_snapshot_becomes_overdue)
 {
     static const struct {
         const char *schedule, *taken;
@@ -198,7 +190,6 @@ static void a_missing_snapshot_becomes_overdue(void **state)
         {"@every 20s", "g1", NOON, NOON + 340}, {"0 0 31 4 *", "g1", NOON, NOON},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_member taken[TAKEN_MAX];
         const struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
@@ -210,25 +201,23 @@ static void a_missing_snapshot_becomes_overdue(void **state)
     }
 }
 
-static void the_status_mentions_the_last_copy_of_a_pvc(void **state)
+TEST(the_status_mentions_the_last_copy_of_a_pvc)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2", taken);
     struct dc_ws_schedule_plan p;
 
-    (void)state;
     o.keep.last = 1;
     p = make_plan(&o);
     assert_non_null(strstr(p.condition.message, "1 is the last copy of PVC b"));
 }
 
-static void a_starting_snapshot_is_not_taken_twice(void **state)
+TEST(a_starting_snapshot_is_not_taken_twice)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 g2", taken);
     struct dc_ws_schedule_plan p;
 
-    (void)state;
     o.keep.last = 1;
     o.suspended = true;
     o.starting = DC_WS_STARTING_UNMARKED;
@@ -244,7 +233,7 @@ static void a_starting_snapshot_is_not_taken_twice(void **state)
     assert_true(p.is_starting);
 }
 
-static void a_scheduled_snapshot_gets_the_schedules_spec_and_label(void **state)
+TEST(a_scheduled_snapshot_gets_the_schedules_spec_and_label)
 {
     dc_autojson json_t *schedule =
         json_pack("{s{ss ss} s{s{ss} ss si si sb}}", "metadata", "name", "nightly", "namespace",
@@ -256,7 +245,6 @@ static void a_scheduled_snapshot_gets_the_schedules_spec_and_label(void **state)
     dc_autojson json_t *spec =
         json_pack("{s{ss} si}", "source", "kind", "StatefulSet", "ttlSeconds", 9);
 
-    (void)state;
     assert_string_equal(dc_json_text_or_empty(made, "metadata.name"),
                         "nightly-20260101-000000");
     assert_string_equal(dc_json_label(made, DC_LABEL_SCHEDULE), "nightly");
@@ -269,7 +257,7 @@ static json_t *make_volumes(const char *claim, const char *lineage)
                      "annotations", DC_ANNOTATION_LINEAGE, lineage);
 }
 
-static void a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy(void **state)
+TEST(a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy)
 {
     static const struct {
         const char *claim, *before, *after;
@@ -287,7 +275,6 @@ static void a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy(void **
         "{s{s{ss}} s{s{s{s[{ss} {ss s{}}]}}}}", "spec", "source", "name", "db", "status",
         "workload", "spec", "volumes", "name", "data", "name", "scratch", "ephemeral");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *before = make_volumes(rows[i].claim, rows[i].before);
         dc_autojson json_t *after = make_volumes(rows[i].claim, rows[i].after);
@@ -302,12 +289,11 @@ static void a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy(void **
     }
 }
 
-static void a_snapshot_from_the_future_counts_for_nothing(void **state)
+TEST(a_snapshot_from_the_future_counts_for_nothing)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 c2", taken);
 
-    (void)state;
     o.requested = true;
     taken[0].time_s = o.now_s + DC_SCHEDULE_SKEW_S;
     taken[1].deadline_s = taken[0].time_s + o.deadline_s;
@@ -319,9 +305,8 @@ static void a_snapshot_from_the_future_counts_for_nothing(void **state)
     assert_false(make_plan(&o).is_due);
 }
 
-static void suspending_abandons_only_a_rejected_scheduled_snapshot(void **state)
+TEST(suspending_abandons_only_a_rejected_scheduled_snapshot)
 {
-    (void)state;
     for (unsigned bits = 0; bits < 8; bits++) {
         struct dc_ws_member taken[TAKEN_MAX];
         struct dc_ws_scheduled o = make_schedule("@hourly", "", taken);
@@ -334,7 +319,7 @@ static void suspending_abandons_only_a_rejected_scheduled_snapshot(void **state)
     }
 }
 
-static void the_condition_explains_what_is_kept(void **state)
+TEST(the_condition_explains_what_is_kept)
 {
     static const struct {
         const char *taken, *obstacle, *undeleted;
@@ -360,7 +345,6 @@ static void the_condition_explains_what_is_kept(void **state)
     };
     dc_autojson json_t *sized = json_pack("[{ss ss}]", "claimName", "b", "restoreSize", "7");
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_member taken[TAKEN_MAX];
         struct dc_ws_scheduled o = make_schedule("@hourly", rows[i].taken, taken);
@@ -377,12 +361,11 @@ static void the_condition_explains_what_is_kept(void **state)
     }
 }
 
-static void a_problem_is_reported_with_its_cause(void **state)
+TEST(a_problem_is_reported_with_its_cause)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "l1 l2 l3", taken);
 
-    (void)state;
     o.now_s = NOON + HOUR;
     assert_non_null(strstr(make_plan(&o).condition.message, "check 1,"));
     o.n_taken = 0;
@@ -391,13 +374,12 @@ static void a_problem_is_reported_with_its_cause(void **state)
     assert_string_equal(make_plan(&o).condition.message, o.problem);
 }
 
-static void a_long_message_is_truncated(void **state)
+TEST(a_long_message_is_truncated)
 {
     struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2 s3", taken);
     char refusal[2 * DC_WS_TEXT_SIZE - 1] = "";
 
-    (void)state;
     o.keep.last = 1;
     o.refusal = memset(refusal, 'x', sizeof refusal - 1);
     o.undeleted = "2";
@@ -410,7 +392,7 @@ static void a_long_message_is_truncated(void **state)
     }
 }
 
-static void a_refused_run_is_retried_for_an_hour(void **state)
+TEST(a_refused_run_is_retried_for_an_hour)
 {
     enum { NEXT_RUN = 24 * HOUR };
     /* Times are seconds after the scheduled run. */
@@ -427,7 +409,6 @@ static void a_refused_run_is_retried_for_an_hour(void **state)
         {"not once the retry exists", "f1 l2", 0, 700, NEXT_RUN},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_member taken[TAKEN_MAX];
         struct dc_ws_scheduled o = make_schedule("0 12 * * *", rows[i].taken, taken);
@@ -446,26 +427,10 @@ static void a_refused_run_is_retried_for_an_hour(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_schedule_takes_due_snapshots_and_deletes_old_ones),
-        cmocka_unit_test(a_refused_run_is_retried_for_an_hour),
-        cmocka_unit_test(a_degraded_snapshot_is_no_success),
-        cmocka_unit_test(each_obstacle_of_a_schedule_has_its_reason),
-        cmocka_unit_test(a_missing_snapshot_becomes_overdue),
-        cmocka_unit_test(the_status_mentions_the_last_copy_of_a_pvc),
-        cmocka_unit_test(a_snapshot_of_a_recreated_pvc_does_not_replace_the_last_copy),
-        cmocka_unit_test(a_starting_snapshot_is_not_taken_twice),
-        cmocka_unit_test(a_scheduled_snapshot_gets_the_schedules_spec_and_label),
-        cmocka_unit_test(a_snapshot_from_the_future_counts_for_nothing),
-        cmocka_unit_test(suspending_abandons_only_a_rejected_scheduled_snapshot),
-        cmocka_unit_test(the_condition_explains_what_is_kept),
-        cmocka_unit_test(a_problem_is_reported_with_its_cause),
-        cmocka_unit_test(a_long_message_is_truncated),
-    };
     dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
     dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");
 
     both = a_and_b;
     only_a = a;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/lock.h"
@@ -86,7 +87,7 @@ static void plan_stop(struct scene *s)
         scene_add(s, strstr(plan.message, words[i]), "'%s'", words[i]);
 }
 
-static void nothing_stops_before_all_checks_pass(void **state)
+TEST(nothing_stops_before_all_checks_pass)
 {
     static const struct scene_case rows[] = {
         {"all checks pass", "", "Stopping"},
@@ -159,11 +160,10 @@ static void nothing_stops_before_all_checks_pass(void **state)
         {"no copy status", "s.status.copy=null", "remove-finalizer"},
     };
 
-    (void)state;
     scene_check(SNAPSHOT, rows, DC_LEN(rows), plan_stop);
 }
 
-static void volumes_are_copied_only_while_nothing_can_write(void **state)
+TEST(volumes_are_copied_only_while_nothing_can_write)
 {
     static const struct scene_case rows[] = {
         {"the workload still runs", "", "stop"},
@@ -211,13 +211,12 @@ static void volumes_are_copied_only_while_nothing_can_write(void **state)
         {"the snapshot has failed", COPYING "s.status.phase=Failed", "Starting CopyFailed"},
     };
 
-    (void)state;
     scene_check(SNAPSHOT STOPPING, rows, DC_LEN(rows), plan_stop);
 }
 
 #define RUNS "db.spec.replicas=1 "
 
-static void starting_is_never_given_up(void **state)
+TEST(starting_is_never_given_up)
 {
     static const struct scene_case rows[] = {
         {"long after a failure", "now=999 s.status.phase=Failed", "start"},
@@ -244,7 +243,6 @@ static void starting_is_never_given_up(void **state)
         {"stored", "s.status.copy.phase=Stored", "remove-finalizer"},
     };
 
-    (void)state;
     scene_check(SNAPSHOT COPYING "s.status.creationTime=now s.status.copy.phase=Starting ",
                 rows, DC_LEN(rows), plan_stop);
 }
@@ -259,7 +257,7 @@ static void revert_stop(struct scene *s)
               dc_json_text_or_empty(db, "spec.runStrategy"));
 }
 
-static void a_manifest_shows_how_the_workload_ran(void **state)
+TEST(a_manifest_shows_how_the_workload_ran)
 {
     static const struct scene_case rows[] = {
         {"stopped by Decant", "", "3"},
@@ -272,20 +270,7 @@ static void a_manifest_shows_how_the_workload_ran(void **state)
          "1RerunOnFailure"},
     };
 
-    (void)state;
     scene_check("db.kind=StatefulSet db.spec.replicas=0 "
                 "record={'replicas':3,'runStrategy':'RerunOnFailure'} ",
                 rows, DC_LEN(rows), revert_stop);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_stops_before_all_checks_pass),
-        cmocka_unit_test(volumes_are_copied_only_while_nothing_can_write),
-        cmocka_unit_test(starting_is_never_given_up),
-        cmocka_unit_test(a_manifest_shows_how_the_workload_ran),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

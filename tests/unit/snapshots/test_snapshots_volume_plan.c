@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_volume_plan.c - when a snapshot succeeds, and when it deletes its parts. */
 #include <ctype.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/text/text.h"
+#include "lib/test.h"
 #include "snapshots/plan.h"
 
 /*
@@ -84,7 +81,7 @@ static void check_rows(const struct row *rows, size_t n)
     assert_true(passed);
 }
 
-static void success_needs_every_volume_snapshot_to_be_ready(void **state)
+TEST(success_needs_every_volume_snapshot_to_be_ready)
 {
     static const struct row rows[] = {
         {"running 30 rr", "succeeded:Ready cut ready 0", "complete"},
@@ -97,11 +94,10 @@ static void success_needs_every_volume_snapshot_to_be_ready(void **state)
         {"succeeded 30 rc", "succeeded:VolumeSnapshotMissing cut 0", "restored completely"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
 }
 
-static void only_a_failed_snapshot_deletes_its_volume_snapshots(void **state)
+TEST(only_a_failed_snapshot_deletes_its_volume_snapshots)
 {
     static const struct row rows[] = {
         {"new 10 -", "new: begin 0", ""},
@@ -118,16 +114,5 @@ static void only_a_failed_snapshot_deletes_its_volume_snapshots(void **state)
         {"failed 30 x", "failed:Same 0", "same"},
     };
 
-    (void)state;
     check_rows(rows, DC_LEN(rows));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(success_needs_every_volume_snapshot_to_be_ready),
-        cmocka_unit_test(only_a_failed_snapshot_deletes_its_volume_snapshots),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_workload.c - which PVCs a workload keeps its data in. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "workloads/workload.h"
 
 #define VOLUME(claim) "{\"name\":\"v\",\"persistentVolumeClaim\":{\"claimName\":\"" claim "\"}}"
@@ -40,7 +35,7 @@ static void describe(const struct dc_ws_volumes *v, struct dc_buf *ret)
     dc_buf_adds(ret, "");
 }
 
-static void the_pvcs_of_each_workload_kind_are_found(void **state)
+TEST(the_pvcs_of_each_workload_kind_are_found)
 {
     static const struct {
         const char *source, *workload, *claims, *expected;
@@ -83,7 +78,6 @@ static void the_pvcs_of_each_workload_kind_are_found(void **state)
          "tpm,root,a|h:NotAClaim"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *source = parse(rows[i].source), *claims = parse(rows[i].claims);
         dc_autojson json_t *workload = parse(rows[i].workload);
@@ -97,7 +91,7 @@ static void the_pvcs_of_each_workload_kind_are_found(void **state)
     }
 }
 
-static void label_selectors_are_converted_to_query_strings(void **state)
+TEST(label_selectors_are_converted_to_query_strings)
 {
     static const struct {
         const char *selector, *expected;
@@ -113,7 +107,6 @@ static void label_selectors_are_converted_to_query_strings(void **state)
     dc_autobuf struct dc_buf nothing = DC_BUF(64);
     dc_autojson json_t *empty = json_object();
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *selector = parse(rows[i].selector);
         dc_autobuf struct dc_buf text = DC_BUF(4096);
@@ -125,25 +118,13 @@ static void label_selectors_are_converted_to_query_strings(void **state)
     assert_null(nothing.data);
 }
 
-static void only_an_unfinished_pod_uses_its_pvcs(void **state)
+TEST(only_an_unfinished_pod_uses_its_pvcs)
 {
 #define POD(phase) \
     "{\"spec\":{\"volumes\":[" VOLUME("a") "]},\"status\":{\"phase\":\"" phase "\"}}"
     dc_autojson json_t *running = parse(POD("Running")), *over = parse(POD("Succeeded"));
 
-    (void)state;
     assert_true(dc_ws_pod_uses_pvc(running, "a"));
     assert_false(dc_ws_pod_uses_pvc(running, "b"));
     assert_false(dc_ws_pod_uses_pvc(over, "a"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_pvcs_of_each_workload_kind_are_found),
-        cmocka_unit_test(label_selectors_are_converted_to_query_strings),
-        cmocka_unit_test(only_an_unfinished_pod_uses_its_pvcs),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

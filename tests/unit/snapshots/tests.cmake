@@ -1,7 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module snapshots_workload snapshots_initial_status snapshots_freeze snapshots_group snapshots_group_plan snapshots_hooks snapshots_plan snapshots_objects snapshots_references snapshots_schedule_plan)
-    decant_test(unit ${module} LINK decant_snapshots)
-endforeach()
 decant_test(unit snapshots_observe LINK decant_snapshots SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 decant_test(unit snapshots_run_hooks LINK decant_snapshots)
 foreach(function dc_clock_ms dc_clock_wall_ms dc_loop_timer_arm dc_loop_timer_disarm dc_kube_exec_start dc_kube_exec_cancel dc_kube_start)
@@ -9,7 +6,6 @@ foreach(function dc_clock_ms dc_clock_wall_ms dc_loop_timer_arm dc_loop_timer_di
 endforeach()
 decant_scene_test(snapshots_retention decant_snapshots)
 decant_scene_test(snapshots_limit decant_snapshots)
-decant_test(unit snapshots_volume_plan LINK decant_snapshots)
 decant_scene_test(snapshots_facts decant_snapshots)
 decant_scene_test(snapshots_readiness decant_snapshots)
 decant_scene_test(snapshots_group_decisions decant_snapshots)

@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_checksum_url.c - where a checksum file is looked for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "location/checksum_url.h"
 
-static void checksum_url_is_resolved_against_the_image(void **state)
+TEST(checksum_url_is_resolved_against_the_image)
 {
     /* The image, the reference, and the three results. */
     static const char *const rows[][5] = {
@@ -23,7 +17,6 @@ static void checksum_url_is_resolved_against_the_image(void **state)
         {"s3://bucket/a/b?versionId=1#eu", "../S", "s3://bucket/S#eu", "", "a/b"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_checksum_url_done) struct dc_checksum_url u = {0};
 
@@ -35,7 +28,7 @@ static void checksum_url_is_resolved_against_the_image(void **state)
     }
 }
 
-static void other_servers_are_refused(void **state)
+TEST(other_servers_are_refused)
 {
     static const char *const rows[][2] = {
         {"https://h/a", "https://h.example/S"},
@@ -48,7 +41,6 @@ static void other_servers_are_refused(void **state)
         {"https:///h/a", "/other/S"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_checksum_url_done) struct dc_checksum_url u = {0};
         struct dc_err err = {0};
@@ -56,13 +48,4 @@ static void other_servers_are_refused(void **state)
         assert_int_equal(dc_checksum_url_resolve(rows[i][0], rows[i][1], &u, &err), -1);
         assert_int_equal(err.kind, DC_BAD_INPUT);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checksum_url_is_resolved_against_the_image),
-        cmocka_unit_test(other_servers_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_http_recovery.c - how a download continues after each kind of error. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/err.h"
 #include "base/num.h"
+#include "lib/test.h"
 #include "net/retrying_call.h"
 #include "source/http/recovery.h"
 
@@ -121,9 +115,8 @@ static const struct {
      {.kind = DC_REMOTE, FAR_BEHIND, .retry_after_s = 5, .tries = 2}},
 };
 
-static void each_failure_has_its_recovery(void **state)
+TEST(each_failure_has_its_recovery)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(failures); i++) {
         const enum http_recovery expected = failures[i].expected;
         struct http_failure f = failures[i].failure;
@@ -138,15 +131,14 @@ static void each_failure_has_its_recovery(void **state)
     }
 }
 
-static void a_range_that_saves_more_gets_more_time(void **state)
+TEST(a_range_that_saves_more_gets_more_time)
 {
-    (void)state;
     assert_int_equal(http_choose_range_timeout_s(0), 2);
     assert_int_equal(http_choose_range_timeout_s(16 * DC_MIB), 10);
     assert_int_equal(http_choose_range_timeout_s(UINT64_MAX), 45);
 }
 
-static void a_wrong_checksum_is_final_with_a_strong_etag(void **state)
+TEST(a_wrong_checksum_is_final_with_a_strong_etag)
 {
     static const struct {
         const char *name;
@@ -165,7 +157,6 @@ static void a_wrong_checksum_is_final_with_a_strong_etag(void **state)
         {"an error of the target", "date", DC_RANGES_JOINED, DC_DEVICE, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
 
@@ -176,14 +167,4 @@ static void a_wrong_checksum_is_final_with_a_strong_etag(void **state)
         assert_int_equal(dc_download_may_be_mixed(rows[i].outcome, rows[i].validators, &err),
                          rows[i].may_be_mixed);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_failure_has_its_recovery),
-        cmocka_unit_test(a_range_that_saves_more_gets_more_time),
-        cmocka_unit_test(a_wrong_checksum_is_final_with_a_strong_etag),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_http_response.c - every response that a server may give to a request. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/http/response.h"
 
 #define V1   "\"v1\""
@@ -239,9 +233,8 @@ static const struct row {
     {"nonsense", {.status = 0}, {.validator = ""}, DC_BAD_INPUT, 0},
 };
 
-static void response_is_checked_against_the_request(void **state)
+TEST(response_is_checked_against_the_request)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_http_head head = rows[i].head;
         struct http_expectation wish = rows[i].wish;
@@ -261,11 +254,10 @@ static void response_is_checked_against_the_request(void **state)
     }
 }
 
-static void response_gives_size_validator_and_seekability(void **state)
+TEST(response_gives_size_validator_and_seekability)
 {
     struct dc_source_info info;
 
-    (void)state;
     http_response_get_info(&(struct dc_http_head){.status = 200,
                                                   .content_length = 9,
                                                   .etag = V1,
@@ -305,7 +297,7 @@ static void response_gives_size_validator_and_seekability(void **state)
     assert_string_equal(info.validator, V1);
 }
 
-static void only_strong_validators_allow_joining_responses(void **state)
+TEST(only_strong_validators_allow_joining_responses)
 {
     static const struct {
         struct dc_http_head head;
@@ -319,17 +311,6 @@ static void only_strong_validators_allow_joining_responses(void **state)
         {{0}, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(heads); i++)
         assert_int_equal(http_has_strong_validator(&heads[i].head), heads[i].want);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(response_is_checked_against_the_request),
-        cmocka_unit_test(response_gives_size_validator_and_seekability),
-        cmocka_unit_test(only_strong_validators_allow_joining_responses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

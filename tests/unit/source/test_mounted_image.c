@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "lib/dir_fixture.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -52,11 +53,10 @@ static const struct {
     {{"disk/", "disk/etc>/etc"}, "etc/passwd", NULL, "has no file /disk/etc/passwd"},
 };
 
-static void disk_is_chosen_or_the_refusal_explained(void **state)
+TEST(disk_is_chosen_or_the_refusal_explained)
 {
     char url[200];
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         struct t_pull t;
 
@@ -85,12 +85,4 @@ static void disk_is_chosen_or_the_refusal_explained(void **state)
         t_pull_close(&t);
         fixture_remove(root);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_is_chosen_or_the_refusal_explained)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_nbd.c - NBD URLs, and the holes that a server reports. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "location/nbd_url.h"
 #include "source/nbd_requests.h"
 
-static void nbd_urls_are_parsed_or_refused(void **state)
+TEST(nbd_urls_are_parsed_or_refused)
 {
     static const struct {
         const char *url, *host, *port, *socket, *export; /* export NULL: refused */
@@ -37,7 +32,6 @@ static void nbd_urls_are_parsed_or_refused(void **state)
         {"http://h/x", NULL, NULL, NULL, NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_nbd_url u = {0};
         struct dc_err err = {0};
@@ -55,12 +49,11 @@ static void nbd_urls_are_parsed_or_refused(void **state)
     }
 }
 
-static void hole_map_keeps_whole_blocks_and_is_limited(void **state)
+TEST(hole_map_keeps_whole_blocks_and_is_limited)
 {
     struct nbd_holes h = {0};
     uint64_t end = 0, size = 10 * DC_MIB + 5;
 
-    (void)state;
     nbd_holes_add(&h, 100, false, size);
     nbd_holes_add(&h, DC_MIB, true, size); /* whole blocks of it are a hole */
     nbd_holes_add(&h, DC_MIB - 100, false, size);
@@ -88,13 +81,4 @@ static void hole_map_keeps_whole_blocks_and_is_limited(void **state)
     end = h.known;
     assert_false(nbd_holes_add(&h, 64 * DC_KIB, true, UINT64_MAX));
     assert_int_equal(h.known, end); /* it is asked for again */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nbd_urls_are_parsed_or_refused),
-        cmocka_unit_test(hole_map_keeps_whole_blocks_and_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

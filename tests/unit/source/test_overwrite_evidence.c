@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_overwrite_evidence.c - which responses show that a file was modified. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/http/overwrite_evidence.h"
 
 enum { OLD = 100, START = 5000, END = 6000 };
 #define BEFORE(date) .modified_s = (date), .responded_s = START
 #define AFTER(date)  .modified_s = (date), .responded_s = END
 
-static void only_stored_files_with_a_date_are_checked(void **state)
+TEST(only_stored_files_with_a_date_are_checked)
 {
     static const struct {
         const char *name;
@@ -29,7 +23,6 @@ static void only_stored_files_with_a_date_are_checked(void **state)
         {"no date", false, {BEFORE(0), .accepts_ranges = true}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         print_message("%s\n", rows[i].name);
         assert_int_equal(http_can_detect_overwrite(&rows[i].before), rows[i].expected);
@@ -110,9 +103,8 @@ static const struct {
      {AFTER(END)}},
 };
 
-static void each_pair_of_responses_has_its_evidence(void **state)
+TEST(each_pair_of_responses_has_its_evidence)
 {
-    (void)state;
     for (size_t i = 0; i < DC_LEN(pairs); i++) {
         const enum overwrite_evidence got =
             http_find_overwrite_evidence(&pairs[i].before, &pairs[i].after);
@@ -122,24 +114,13 @@ static void each_pair_of_responses_has_its_evidence(void **state)
     }
 }
 
-static void only_a_file_that_has_just_changed_needs_time(void **state)
+TEST(only_a_file_that_has_just_changed_needs_time)
 {
     const struct http_file_status changed = {BEFORE(START - 4), .follows_change = true},
                                   settled = {BEFORE(START - 5), .follows_change = true},
                                   fresh = {BEFORE(START)};
 
-    (void)state;
     assert_int_equal(http_get_settling_time_s(&changed), 5);
     assert_int_equal(http_get_settling_time_s(&settled), 0);
     assert_int_equal(http_get_settling_time_s(&fresh), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_stored_files_with_a_date_are_checked),
-        cmocka_unit_test(each_pair_of_responses_has_its_evidence),
-        cmocka_unit_test(only_a_file_that_has_just_changed_needs_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
 #include "unit/source/source_fixture.h"
@@ -102,14 +103,13 @@ static unsigned count_later_streams(const struct scene *s)
     return n;
 }
 
-static void parts_are_handed_on_in_order(void **state)
+TEST(parts_are_handed_on_in_order)
 {
     static const struct t_reply others[] = {{WHOLE},
                                             {WHOLE, .fragment = 997},
                                             {WHOLE, .chunked = true},
                                             {WHOLE, .part_max = 20001}};
 
-    (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(others); i++) {
         const struct t_reply script[] = {{STALLS}, others[i / 2]};
         struct scene s;
@@ -129,13 +129,12 @@ static void parts_are_handed_on_in_order(void **state)
 }
 
 /* It costs neither the other parts nor the width. */
-static void a_bad_part_is_asked_again(void **state)
+TEST(a_bad_part_is_asked_again)
 {
     static const struct t_reply bad[] = {{WHOLE, .cut = true, .cut_after = 777},
                                          {.status = 500},
                                          {WHOLE, .stall = true, .stall_after = 777}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(bad); i++) {
         const struct t_reply script[] = {{STALLS}, {WHOLE}, {WHOLE}, {WHOLE},
                                          {WHOLE},  bad[i],  {WHOLE}};
@@ -149,7 +148,7 @@ static void a_bad_part_is_asked_again(void **state)
     }
 }
 
-static void too_many_requests_are_obeyed(void **state)
+TEST(too_many_requests_are_obeyed)
 {
     const struct t_reply script[] = {
         {STALLS}, {WHOLE}, {WHOLE},
@@ -159,7 +158,6 @@ static void too_many_requests_are_obeyed(void **state)
     const uint64_t begun_ms = dc_clock_ms();
     struct scene s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     pull_whole(&s);
     assert_true(dc_clock_ms() - begun_ms >= 1000);
@@ -169,7 +167,7 @@ static void too_many_requests_are_obeyed(void **state)
 }
 
 /* However the range requests fail, the stream completes the download without their data. */
-static void the_stream_outlasts_bad_ranges(void **state)
+TEST(the_stream_outlasts_bad_ranges)
 {
 #define OTHER .body = other_body, .len = BYTES
     static const struct t_reply others[] = {
@@ -183,7 +181,6 @@ static void the_stream_outlasts_bad_ranges(void **state)
         {.silent = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
         const struct t_reply script[] = {{WHOLE, .fragment = 16384, .pace_ms = 2}, others[i]};
         struct scene s;
@@ -197,7 +194,7 @@ static void the_stream_outlasts_bad_ranges(void **state)
 }
 
 /* Both responses have the same ETag, so only a comparison with the stream reveals it. */
-static void ranges_with_other_bytes_never_replace_the_stream(void **state)
+TEST(ranges_with_other_bytes_never_replace_the_stream)
 {
 #define PACED WHOLE, .fragment = PART / 2, .pace_ms = 20
     static const struct {
@@ -210,7 +207,6 @@ static void ranges_with_other_bytes_never_replace_the_stream(void **state)
         {"the stream waits for the consumer", {WHOLE}, {OTHER, .etag = V1}, 100},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply script[] = {
             rows[i].stream, rows[i].first_part, {OTHER, .etag = V1}};
@@ -238,7 +234,7 @@ static void ranges_with_other_bytes_never_replace_the_stream(void **state)
     }
 }
 
-static void a_new_version_is_not_mixed_in(void **state)
+TEST(a_new_version_is_not_mixed_in)
 {
     const struct t_reply script[] = {
         {STALLS}, {WHOLE}, {WHOLE},
@@ -246,7 +242,6 @@ static void a_new_version_is_not_mixed_in(void **state)
         {WHOLE},  {WHOLE}, {OTHER, .etag = "\"v2\"", .deaf = true}};
     struct scene s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     s.t.options.stall_timeout_s = 1; /* the standby is tried, and is silent */
     t_pull_open(&s.t);
@@ -257,13 +252,12 @@ static void a_new_version_is_not_mixed_in(void **state)
 }
 
 /* As a signed link or a token does, after a long time. */
-static void an_expired_login_keeps_the_width(void **state)
+TEST(an_expired_login_keeps_the_width)
 {
     enum { GOOD = 24 };
     struct t_reply script[GOOD + 2];
     struct scene s;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(script); i++)
         script[i] = (struct t_reply){WHOLE};
     script[0] = (struct t_reply){STALLS};
@@ -275,12 +269,11 @@ static void an_expired_login_keeps_the_width(void **state)
     end(&s);
 }
 
-static void parts_take_only_memory_that_is_free(void **state)
+TEST(parts_take_only_memory_that_is_free)
 {
     const struct t_reply stalls[] = {{STALLS}, {WHOLE}}, flows = {WHOLE};
     struct scene s;
 
-    (void)state;
     begin(&s, stalls, DC_LEN(stalls));
     s.ahead.account_limit = 2 * PART;
     pull_whole(&s);
@@ -302,12 +295,11 @@ static void pull_until_in_parts(struct scene *s)
     assert_non_null(s->ahead.active_source);
 }
 
-static void a_seek_or_the_end_drops_all_parts(void **state)
+TEST(a_seek_or_the_end_drops_all_parts)
 {
     const struct t_reply script[] = {{STALLS}, {WHOLE}};
     struct scene s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     pull_until_in_parts(&s);
     t_pull_seek(&s.t, 700001, 500000);
@@ -323,12 +315,11 @@ static void a_seek_or_the_end_drops_all_parts(void **state)
 }
 
 /* An agent lowers it when other fills begin. */
-static void a_share_of_one_is_one_stream(void **state)
+TEST(a_share_of_one_is_one_stream)
 {
     const struct t_reply script[] = {{STALLS}, {WHOLE}};
     struct scene s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
     pull_until_in_parts(&s);
@@ -342,13 +333,12 @@ static void a_share_of_one_is_one_stream(void **state)
 }
 
 /* The first response is silent, and the link expires: only a replaced standby can finish. */
-static void the_standby_is_replaced_in_time(void **state)
+TEST(the_standby_is_replaced_in_time)
 {
     enum { GOOD = 24 };
     struct t_reply script[GOOD + 1];
     struct scene s;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(script); i++)
         script[i] = (struct t_reply){WHOLE};
     script[0] = (struct t_reply){STALLS};
@@ -365,7 +355,7 @@ static void the_standby_is_replaced_in_time(void **state)
 }
 
 /* A reverse proxy downloads the rest of the file for each standby request. */
-static void the_standby_is_replaced_only_before_an_expiry(void **state)
+TEST(the_standby_is_replaced_only_before_an_expiry)
 {
 #define AT_1700000000 "Date: Tue, 14 Nov 2023 22:13:20 GMT\r\n"
 #define PROXY         "Server: nginx/1.22.1\r\n" AT_1700000000
@@ -380,7 +370,6 @@ static void the_standby_is_replaced_only_before_an_expiry(void **state)
         {"/x?Expires=1700003600", PROXY, false, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply script[] = {{STALLS, .headers = rows[i].headers}, {WHOLE}};
         struct scene s;
@@ -406,13 +395,12 @@ static void the_standby_is_replaced_only_before_an_expiry(void **state)
 }
 
 /* A cache without the file accepts the range, and then downloads all that comes before it. */
-static void no_part_precedes_the_range_test(void **state)
+TEST(no_part_precedes_the_range_test)
 {
     const struct t_reply script[] = {{WHOLE, .fragment = 16384, .pace_ms = 2},
                                      {WHOLE, .stall = true}};
     struct scene s;
 
-    (void)state;
     begin(&s, script, DC_LEN(script));
     s.t.options.ranges = DC_RANGES_TESTED;
     pull_whole(&s);
@@ -443,12 +431,11 @@ static struct source_http *start_parts_after_a_limited_request(struct scene *s)
     return source;
 }
 
-static void parts_do_not_take_over_across_a_gap(void **state)
+TEST(parts_do_not_take_over_across_a_gap)
 {
     struct scene s;
     struct source_http *source = start_parts_after_a_limited_request(&s);
 
-    (void)state;
     assert_true(source->got < PART);
     assert_false(parallel_ranges_take_over(source));
     assert_int_equal(source->state, HTTP_RECEIVING);
@@ -458,12 +445,11 @@ static void parts_do_not_take_over_across_a_gap(void **state)
     end(&s);
 }
 
-static void parts_continue_where_a_limited_request_ends(void **state)
+TEST(parts_continue_where_a_limited_request_ends)
 {
     struct scene s;
     struct source_http *source = start_parts_after_a_limited_request(&s);
 
-    (void)state;
     t_server_go(s.server);
     for (int i = 0; i < 6000 && source->state == HTTP_RECEIVING; i++)
         assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
@@ -475,22 +461,5 @@ static void parts_continue_where_a_limited_request_ends(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(parts_are_handed_on_in_order),
-        cmocka_unit_test(a_bad_part_is_asked_again),
-        cmocka_unit_test(too_many_requests_are_obeyed),
-        cmocka_unit_test(the_stream_outlasts_bad_ranges),
-        cmocka_unit_test(ranges_with_other_bytes_never_replace_the_stream),
-        cmocka_unit_test(a_new_version_is_not_mixed_in),
-        cmocka_unit_test(an_expired_login_keeps_the_width),
-        cmocka_unit_test(parts_take_only_memory_that_is_free),
-        cmocka_unit_test(a_seek_or_the_end_drops_all_parts),
-        cmocka_unit_test(the_standby_is_replaced_in_time),
-        cmocka_unit_test(the_standby_is_replaced_only_before_an_expiry),
-        cmocka_unit_test(no_part_precedes_the_range_test),
-        cmocka_unit_test(parts_do_not_take_over_across_a_gap),
-        cmocka_unit_test(parts_continue_where_a_limited_request_ends),
-        cmocka_unit_test(a_share_of_one_is_one_stream),
-    };
-    return cmocka_run_group_tests(tests, make_bodies, NULL);
+    return t_run_tests(make_bodies, NULL);
 }

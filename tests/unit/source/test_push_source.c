@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "lib/test.h"
 #include "source/push_source.h"
 #include "source_fixture.h"
 
@@ -94,11 +95,10 @@ static pthread_t send_start(struct sender *s)
     return thread;
 }
 
-static void pushed_data_arrives_in_order(void **state)
+TEST(pushed_data_arrives_in_order)
 {
     static const size_t pieces[] = {1000, 4096, 65536, TOTAL};
 
-    (void)state;
     for (size_t i = 0; i < sizeof pieces / sizeof *pieces; i++) {
         struct sender s = {.to = TOTAL, .piece = pieces[i]};
         struct dc_err err = {0};
@@ -120,12 +120,11 @@ static void pushed_data_arrives_in_order(void **state)
     }
 }
 
-static void upload_of_unknown_size_is_not_resumable(void **state)
+TEST(upload_of_unknown_size_is_not_resumable)
 {
     struct sender s = {.to = TOTAL, .piece = 5000};
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, 0);
     s.in = t.in;
     pthread_t thread = send_start(&s);
@@ -146,13 +145,12 @@ static void refused(int rc, struct dc_err *err, enum dc_err_kind kind, const cha
     dc_err_clear(err);
 }
 
-static void wrong_offsets_and_sizes_are_refused(void **state)
+TEST(wrong_offsets_and_sizes_are_refused)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, 100);
     refused(dc_push_source_put(t.in, 1, data, 1, 0, &s, &err), &err, DC_PRECONDITION,
             "byte 0 is expected");
@@ -172,20 +170,19 @@ static void wrong_offsets_and_sizes_are_refused(void **state)
     end(&t);
 }
 
-static void full_buffer_accepts_only_what_fits(void **state)
+TEST(full_buffer_accepts_only_what_fits)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, TOTAL);
     assert_int_equal(dc_push_source_put(t.in, 0, data, BUFFER + 1, 20, &s, &err), 0);
     assert_int_equal(s.wanted, BUFFER);
     end(&t);
 }
 
-static void resumed_upload_requests_only_the_rest(void **state)
+TEST(resumed_upload_requests_only_the_rest)
 {
     const struct dc_push_source_start start = {.buffer_bytes = BUFFER,
                                                .total = TOTAL,
@@ -197,7 +194,6 @@ static void resumed_upload_requests_only_the_rest(void **state)
     char head[DC_PUSH_SOURCE_HEAD_BYTES];
     struct inlet t;
 
-    (void)state;
     fill_data();
     begin(&t, &start);
     assert_int_equal(state_of(&t).wanted, DC_PUSH_SOURCE_HEAD_BYTES);
@@ -218,14 +214,13 @@ static void resumed_upload_requests_only_the_rest(void **state)
 }
 
 /* They keep their position between data, and a seek may end inside them. */
-static void zeros_need_no_buffer_space(void **state)
+TEST(zeros_need_no_buffer_space)
 {
     enum { FIRST = 1000, HOLE = 600000, SOUGHT = 400000 };
     struct dc_push_source_state s;
     struct dc_err err = {0};
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, TOTAL);
     assert_int_equal(dc_push_source_put(t.in, 0, data, FIRST, 0, &s, &err), 0);
     assert_int_equal(dc_push_source_put_zeros(t.in, FIRST, HOLE, &err), 0);
@@ -258,12 +253,11 @@ static void zeros_need_no_buffer_space(void **state)
     end(&t);
 }
 
-static void senders_failure_reaches_the_reader(void **state)
+TEST(senders_failure_reaches_the_reader)
 {
     struct dc_err why = {0};
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, TOTAL);
     dc_fail(&why, DC_CHANGED, 0, "over");
     dc_push_source_fail(t.in, &why);
@@ -280,33 +274,17 @@ static void *close_main(void *arg)
     return NULL;
 }
 
-static void closing_wakes_a_waiting_sender(void **state)
+TEST(closing_wakes_a_waiting_sender)
 {
     struct dc_push_source_state s;
     struct dc_err err = {0};
     pthread_t thread;
     struct inlet t;
 
-    (void)state;
     begin_plain(&t, TOTAL);
     assert_int_equal(pthread_create(&thread, NULL, close_main, &t), 0);
     assert_int_equal(dc_push_source_put(t.in, 0, data, TOTAL, 60000, &s, &err), 0);
     pthread_join(thread, NULL);
     assert_true(s.closed);
     dc_push_source_free(t.in);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pushed_data_arrives_in_order),
-        cmocka_unit_test(upload_of_unknown_size_is_not_resumable),
-        cmocka_unit_test(wrong_offsets_and_sizes_are_refused),
-        cmocka_unit_test(full_buffer_accepts_only_what_fits),
-        cmocka_unit_test(resumed_upload_requests_only_the_rest),
-        cmocka_unit_test(senders_failure_reaches_the_reader),
-        cmocka_unit_test(zeros_need_no_buffer_space),
-        cmocka_unit_test(closing_wakes_a_waiting_sender),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

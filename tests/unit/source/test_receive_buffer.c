@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_receive_buffer.c - bytes come out in their order, through the ring and kept buffers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/receive_buffer.h"
 
 enum { KEEPS = 3, CAP = 10, RING = 16 };
@@ -34,14 +29,13 @@ static size_t check(const struct dc_span *span, size_t from)
     return span->len;
 }
 
-static void lent_buffers_come_from_the_ring(void **state)
+TEST(lent_buffers_come_from_the_ring)
 {
     struct receive_buffer in;
     unsigned char buf[CAP];
     /* A source that keeps no buffers copies. */
     struct dc_span span = {.buf = buf, .cap = CAP, .keep = true};
 
-    (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, 0), 0);
     assert_true(receive_buffer_empty(&in));
     assert_int_equal(receive_buffer_min_pull_bytes(&in, &span), RING / 2);
@@ -62,13 +56,12 @@ static void lent_buffers_come_from_the_ring(void **state)
     receive_buffer_done(&in);
 }
 
-static void kept_buffers_come_back_full_and_in_order(void **state)
+TEST(kept_buffers_come_back_full_and_in_order)
 {
     unsigned char buf[KEEPS + 1][CAP];
     struct receive_buffer in;
     struct dc_span span = {0};
 
-    (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, KEEPS), 0);
     assert_int_equal(put(&in, 0, 13), 13);
     span = (struct dc_span){.buf = buf[0], .cap = CAP, .keep = true};
@@ -107,13 +100,12 @@ static void kept_buffers_come_back_full_and_in_order(void **state)
 }
 
 /* The buffers after it are empty, and the owner takes them back. */
-static void only_the_last_buffer_is_short(void **state)
+TEST(only_the_last_buffer_is_short)
 {
     unsigned char buf[KEEPS + 1][CAP];
     struct receive_buffer in;
     struct dc_span span = {0};
 
-    (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, KEEPS), 0);
     for (size_t i = 0; i < KEEPS; i++) {
         span = (struct dc_span){.buf = buf[i], .cap = CAP, .keep = true};
@@ -134,14 +126,13 @@ static void only_the_last_buffer_is_short(void **state)
 }
 
 /* The ring holds more than the first buffers can take. */
-static void ring_is_drained_before_new_data(void **state)
+TEST(ring_is_drained_before_new_data)
 {
     unsigned char buf[4][4];
     struct receive_buffer in;
     struct dc_span span = {0};
     size_t out = 0, in_at = RING;
 
-    (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, 2), 0);
     assert_int_equal(put(&in, 0, RING), RING);
     for (size_t i = 0; i < 12; i++) {
@@ -153,15 +144,4 @@ static void ring_is_drained_before_new_data(void **state)
     assert_true(out > RING);
     assert_int_equal(in.ring.len, 0);
     receive_buffer_done(&in);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lent_buffers_come_from_the_ring),
-        cmocka_unit_test(kept_buffers_come_back_full_and_in_order),
-        cmocka_unit_test(only_the_last_buffer_is_short),
-        cmocka_unit_test(ring_is_drained_before_new_data),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_registry_disk.c - layers entry by entry, and which file in them is the disk. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 #include "source/disk_search.h"
 
 /*
@@ -51,14 +46,13 @@ static enum dc_tar_event list(const struct t_tar *tar, size_t step, char *ret, s
     return is;
 }
 
-static void tar_entries_are_listed_from_any_fragments(void **state)
+TEST(tar_entries_are_listed_from_any_fragments)
 {
     static const size_t steps[] = {1, 7, 512, 4096, 1 << 20};
     struct t_tar tar = {0};
     char long_name[301], want[2048], got[2048];
     struct dc_err err = {0};
 
-    (void)state;
     memset(long_name, 'n', 300);
     long_name[300] = '\0';
     t_tar_add(&tar, &(struct t_tar_entry){.name = "disk/", .type = '5'});
@@ -90,7 +84,7 @@ static void tar_entries_are_listed_from_any_fragments(void **state)
     free(tar.data);
 }
 
-static void large_sizes_are_read_and_sparse_files_refused(void **state)
+TEST(large_sizes_are_read_and_sparse_files_refused)
 {
     struct t_tar tar = {0};
     struct dc_tar t = {0};
@@ -98,7 +92,6 @@ static void large_sizes_are_read_and_sparse_files_refused(void **state)
     char size[] = "9000000000";
     size_t used = 0;
 
-    (void)state;
     t_tar_pax(&tar, "size", size, strlen(size));
     t_tar_add(&tar, &(struct t_tar_entry){.name = "a", .text = ""});
     assert_int_equal(dc_tar_read(&t, tar.data, tar.len, &used, &err), DC_TAR_ENTRY);
@@ -145,7 +138,7 @@ static int search(struct dc_disk_search *s, const char *text, struct dc_err *err
     return rc;
 }
 
-static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
+TEST(disk_is_found_in_the_layers_or_the_refusal_explained)
 {
     static const struct {
         const char *layers, *disk, *refused;
@@ -174,7 +167,6 @@ static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
         {"../disk/a", NULL, "out of the image"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_disk_search s = {0};
         struct dc_err err = {0};
@@ -189,7 +181,7 @@ static void disk_is_found_in_the_layers_or_the_refusal_explained(void **state)
     }
 }
 
-static void disk_is_selected_by_name(void **state)
+TEST(disk_is_selected_by_name)
 {
     static const struct {
         const char *layers, *wanted, *disk;
@@ -198,7 +190,6 @@ static void disk_is_selected_by_name(void **state)
                 {"disk/.wh.b disk/a|disk/b", "b", ""},
                 {"disk/a", "b", ""}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_disk_search s = {.wanted = rows[i].wanted};
         struct dc_err err = {0};
@@ -207,15 +198,4 @@ static void disk_is_selected_by_name(void **state)
         assert_string_equal(s.found, rows[i].disk);
         dc_disk_search_done(&s);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tar_entries_are_listed_from_any_fragments),
-        cmocka_unit_test(large_sizes_are_read_and_sparse_files_refused),
-        cmocka_unit_test(disk_is_found_in_the_layers_or_the_refusal_explained),
-        cmocka_unit_test(disk_is_selected_by_name),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

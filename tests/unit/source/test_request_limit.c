@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_request_limit.c - the size of requests behind a reverse proxy. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/http/request_limit.h"
 
-static void the_next_request_follows_rate_and_latency(void **state)
+TEST(the_next_request_follows_rate_and_latency)
 {
     enum { MB = 1000000 };
     static const struct {
@@ -26,19 +20,10 @@ static void the_next_request_follows_rate_and_latency(void **state)
         {"high latency is no cache miss", {MB, 1500, 9999, 1000}, 2 * MB},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const uint64_t limit = http_choose_next_request_limit(&rows[i].last, MB);
 
         if (limit != rows[i].expected)
             fail_msg("%s: got %llu", rows[i].name, (unsigned long long)limit);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_next_request_follows_rate_and_latency)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_request_plan.c - the range requests for the scattered blocks of a chain. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "source/backup/request_plan.h"
 
 #define WINDOW (8 * DC_MIB)
@@ -68,11 +63,10 @@ static struct dc_chain_block make_interleaved(uint64_t i)
     return (struct dc_chain_block){.object = i % 30, .off = i / 30 * 8192, .len = 8192};
 }
 
-static void blocks_of_one_object_share_a_request(void **state)
+TEST(blocks_of_one_object_share_a_request)
 {
     const struct traffic t = plan_restore(30000, make_interleaved);
 
-    (void)state;
     assert_int_equal(t.bytes, 30000 * 8192);
     assert_in_range(t.requests, 1, 30 * (t.bytes / (WINDOW / 2) + 1));
 }
@@ -82,9 +76,8 @@ static struct dc_chain_block make_descending(uint64_t i)
     return (struct dc_chain_block){.off = (1000 - i) * 1000, .len = 990};
 }
 
-static void descending_offsets_need_one_request(void **state)
+TEST(descending_offsets_need_one_request)
 {
-    (void)state;
     assert_int_equal(plan_restore(1000, make_descending).requests, 1);
 }
 
@@ -94,11 +87,10 @@ static struct dc_chain_block make_repeated(uint64_t i)
     return (struct dc_chain_block){.off = 5, .len = 40};
 }
 
-static void a_repeated_block_is_requested_rarely(void **state)
+TEST(a_repeated_block_is_requested_rarely)
 {
     const struct traffic t = plan_restore(100000, make_repeated);
 
-    (void)state;
     assert_in_range(t.requests, 1, 100000 / (PLAN_PIECES_MAX / 2) + 2);
     assert_int_equal(t.bytes, 40 * t.requests);
 }
@@ -113,12 +105,11 @@ static struct dc_chain_block make_far_apart(uint64_t i)
     return (struct dc_chain_block){.off = i * 200000, .len = 1000};
 }
 
-static void only_small_gaps_are_read_through(void **state)
+TEST(only_small_gaps_are_read_through)
 {
     const struct traffic near = plan_restore(1000, make_half_replaced);
     const struct traffic far = plan_restore(1000, make_far_apart);
 
-    (void)state;
     assert_in_range(near.requests, 1000 / 20, 1000 / 10);
     assert_int_equal(far.requests, 1000);
     assert_int_equal(far.bytes, 1000 * 1000);
@@ -129,21 +120,7 @@ static struct dc_chain_block make_large(uint64_t i)
     return (struct dc_chain_block){.object = i % 2, .off = i * 20 * DC_MIB, .len = 20 * DC_MIB};
 }
 
-static void a_block_may_exceed_the_window(void **state)
+TEST(a_block_may_exceed_the_window)
 {
-    (void)state;
     assert_int_equal(plan_restore(3, make_large).requests, 60);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blocks_of_one_object_share_a_request),
-        cmocka_unit_test(descending_offsets_need_one_request),
-        cmocka_unit_test(a_repeated_block_is_requested_rarely),
-        cmocka_unit_test(only_small_gaps_are_read_through),
-        cmocka_unit_test(a_block_may_exceed_the_window),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

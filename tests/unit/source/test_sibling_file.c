@@ -3,18 +3,12 @@
  * unit/source/test_sibling_file.c - the URL of a file next to a source stays in the same
  * directory, on the same host.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/test.h"
 #include "source/sibling_file.h"
 
-static void sibling_url_is_built_and_escaped(void **state)
+TEST(sibling_url_is_built_and_escaped)
 {
     static const char *const rows[][3] = {
         {"https://h/d/a.vmdk", "b c.vmdk", "https://h/d/b%20c.vmdk"},
@@ -27,7 +21,6 @@ static void sibling_url_is_built_and_escaped(void **state)
         {"gs://bucket/a.vmdk?generation=1", "b", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_source_spec spec = {.kind = DC_SOURCE_HTTP, .url = rows[i][0]};
         struct dc_err err = {0};
@@ -37,11 +30,4 @@ static void sibling_url_is_built_and_escaped(void **state)
         if (rows[i][2])
             assert_string_equal(url, rows[i][2]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sibling_url_is_built_and_escaped)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_source_blank.c - so many zeros, and no more. */
 #include "base/num.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
-static void blank_source_delivers_its_size_in_zeros(void **state)
+TEST(blank_source_delivers_its_size_in_zeros)
 {
     static const uint64_t sizes[] = {1, T_CAP - 1, T_CAP, T_CAP + 1, 5 * T_CAP};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {
         struct t_pull t;
 
@@ -35,11 +35,10 @@ static void blank_source_delivers_its_size_in_zeros(void **state)
     }
 }
 
-static void head_request_delivers_only_the_head(void **state)
+TEST(head_request_delivers_only_the_head)
 {
     struct t_pull t;
 
-    (void)state;
     t_pull_init(&t, T_CAP);
     t.spec = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .blank_bytes = UINT64_MAX};
     t.options.head_bytes = 512;
@@ -49,25 +48,14 @@ static void head_request_delivers_only_the_head(void **state)
     t_pull_close(&t);
 }
 
-static void size_zero_is_refused(void **state)
+TEST(size_zero_is_refused)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_BLANK};
     struct dc_source_options options;
     struct dc_source *s = NULL;
     struct dc_err err = {0};
 
-    (void)state;
     dc_source_options_default(&options);
     assert_int_equal(dc_source_open(NULL, &spec, &options, (struct dc_waker){0}, &s, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blank_source_delivers_its_size_in_zeros),
-        cmocka_unit_test(head_request_delivers_only_the_head),
-        cmocka_unit_test(size_zero_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

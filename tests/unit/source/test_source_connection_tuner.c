@@ -3,14 +3,8 @@
  * unit/source/test_source_connection_tuner.c - the connections of a download, on simulated
  * networks.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/http/connection_tuner.h"
 
 enum { SAMPLE_MS = 20, MOST = 32 };
@@ -58,7 +52,7 @@ static unsigned run_for(struct download *d, struct network n, unsigned seconds)
 static const struct network throttled = {5 * MB, 1000 * MB, 30, false};
 static const struct network full_link = {1000 * MB, 12 * MB, 30, false};
 
-static void connection_count_settles_where_more_gain_nothing(void **state)
+TEST(connection_count_settles_where_more_gain_nothing)
 {
     const struct {
         const char *name;
@@ -74,7 +68,6 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
         {"a very slow server", {2000, 1000 * MB, 30, false}, 1, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct download d = {.width.connections = 1};
 
@@ -84,30 +77,27 @@ static void connection_count_settles_where_more_gain_nothing(void **state)
     }
 }
 
-static void with_threads_more_connections_follow_a_fast_one(void **state)
+TEST(with_threads_more_connections_follow_a_fast_one)
 {
     struct download d = {.width = {.connections = 1, .has_threads = true}};
 
-    (void)state;
     assert_in_range(run_for(&d, (struct network){900 * MB, 9000 * MB, 1, false}, 5), 10, 16);
 }
 
-static void a_higher_limit_is_used_at_once(void **state)
+TEST(a_higher_limit_is_used_at_once)
 {
     struct download d = {.width.connections = 1, .limit = 8};
 
-    (void)state;
     assert_int_equal(run_for(&d, throttled, 60), 8);
     d.limit = MOST;
     assert_int_equal(run_for(&d, throttled, 2), MOST);
 }
 
-static void connections_are_closed_when_the_gain_ends(void **state)
+TEST(connections_are_closed_when_the_gain_ends)
 {
     const struct network later[] = {{5 * MB, 5 * MB, 30, false},
                                     {5 * MB, 1000 * MB, 60000, false}};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(later); i++) {
         struct download d = {.width.connections = 1};
 
@@ -117,20 +107,18 @@ static void connections_are_closed_when_the_gain_ends(void **state)
 }
 
 /* The stream was slow only when it was measured, so each connection seems to keep its rate. */
-static void fewer_connections_are_tried(void **state)
+TEST(fewer_connections_are_tried)
 {
     struct download d = {.width.connections = 1};
 
-    (void)state;
     assert_int_equal(run_for(&d, throttled, 5), MOST);
     assert_int_equal(run_for(&d, (struct network){1000 * MB, 160 * MB, 30, false}, 22), 1);
 }
 
-static void trials_without_a_gain_become_rare(void **state)
+TEST(trials_without_a_gain_become_rare)
 {
     struct download d = {.width.connections = 1};
 
-    (void)state;
     run_for(&d, full_link, 3600);
     assert_in_range(d.parallel_ms, 5000, 36000);
     run_for(&d, throttled, 600);
@@ -138,13 +126,12 @@ static void trials_without_a_gain_become_rare(void **state)
 }
 
 /* They begin one after the other, so that each trial gains at the cost of the others. */
-static void neighbours_do_not_escalate(void **state)
+TEST(neighbours_do_not_escalate)
 {
     enum { DOWNLOADS = 20 };
     struct download all[DOWNLOADS];
     unsigned most = 0;
 
-    (void)state;
     for (size_t i = 0; i < DOWNLOADS; i++)
         all[i] = (struct download){.width.connections = 1};
     for (unsigned ms = 0; ms < 3600000; ms += SAMPLE_MS) {
@@ -161,21 +148,19 @@ static void neighbours_do_not_escalate(void **state)
 }
 
 /* A stream that was paused for the tables of an image resumes with what the socket has buffered. */
-static void a_burst_is_not_the_rate_of_the_stream(void **state)
+TEST(a_burst_is_not_the_rate_of_the_stream)
 {
     struct download d = {.width.connections = 1};
 
-    (void)state;
     take_sample(&d, &(struct network){300 * MB, 1000 * MB, 30, false}, 1);
     assert_int_equal(run_for(&d, throttled, 5), MOST);
 }
 
 /* Parts in TCP's slow start gain nothing either, but they leave the stream its rate. */
-static void a_trial_that_slows_the_stream_ends_at_once(void **state)
+TEST(a_trial_that_slows_the_stream_ends_at_once)
 {
     const struct throughput_sample alone = {.ms = 1000, .bytes = MB, .receiving_ms = 1000};
 
-    (void)state;
     for (unsigned is_slowed = 0; is_slowed < 2; is_slowed++) {
         const struct throughput_sample beside = {.ms = 1000,
                                                  .bytes = MB,
@@ -193,22 +178,20 @@ static void a_trial_that_slows_the_stream_ends_at_once(void **state)
 }
 
 /* As when SHA-256 is the limit: the window is full, and little arrives until it has room again. */
-static void a_slow_receiver_is_judged_over_seconds(void **state)
+TEST(a_slow_receiver_is_judged_over_seconds)
 {
     const struct network held_up = {5 * MB, 5 * MB, 30, true};
     struct download d = {.width.connections = 1};
 
-    (void)state;
     assert_int_equal(run_for(&d, throttled, 5), MOST);
     assert_true(run_for(&d, held_up, 3) > 1);
     assert_int_equal(run_for(&d, held_up, 10), 1);
 }
 
-static void refusals_reduce_the_connection_count(void **state)
+TEST(refusals_reduce_the_connection_count)
 {
     struct download d = {.width.connections = 1};
 
-    (void)state;
     run_for(&d, throttled, 5);
     connection_tuner_halve(&d.width);
     assert_int_equal(run_for(&d, throttled, 10), MOST / 2);
@@ -217,7 +200,7 @@ static void refusals_reduce_the_connection_count(void **state)
     assert_int_equal(run_for(&d, throttled, 3600), 1);
 }
 
-static void requests_are_limited_only_where_that_costs_little(void **state)
+TEST(requests_are_limited_only_where_that_costs_little)
 {
     static const struct {
         const char *name;
@@ -248,7 +231,6 @@ static void requests_are_limited_only_where_that_costs_little(void **state)
         {"the measured rate is zero", false, {.latency_ms = 2, .check_ms = 40}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct connection_tuner tuner = rows[i].tuner;
 
@@ -257,23 +239,4 @@ static void requests_are_limited_only_where_that_costs_little(void **state)
         if (connection_tuner_allows_limit(&tuner, 8 * DC_MIB) != rows[i].expected)
             fail_msg("%s", rows[i].name);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_are_limited_only_where_that_costs_little),
-        cmocka_unit_test(connection_count_settles_where_more_gain_nothing),
-        cmocka_unit_test(with_threads_more_connections_follow_a_fast_one),
-        cmocka_unit_test(a_higher_limit_is_used_at_once),
-        cmocka_unit_test(connections_are_closed_when_the_gain_ends),
-        cmocka_unit_test(fewer_connections_are_tried),
-        cmocka_unit_test(trials_without_a_gain_become_rare),
-        cmocka_unit_test(neighbours_do_not_escalate),
-        cmocka_unit_test(a_burst_is_not_the_rate_of_the_stream),
-        cmocka_unit_test(a_trial_that_slows_the_stream_ends_at_once),
-        cmocka_unit_test(a_slow_receiver_is_judged_over_seconds),
-        cmocka_unit_test(refusals_reduce_the_connection_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

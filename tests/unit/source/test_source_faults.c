@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "lib/fault.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
 enum { BYTES = 200001 };
@@ -39,7 +40,7 @@ static int read_all(struct t_pull *t, bool seeks)
     return got == DC_PULL_END ? 0 : -1;
 }
 
-static void every_failed_allocation_is_handled(void **state)
+TEST(every_failed_allocation_is_handled)
 {
     static const struct t_reply reply = {
         .body = body, .len = BYTES, .etag = V1, .cut = true, .cut_after = 90000};
@@ -59,7 +60,6 @@ static void every_failed_allocation_is_handled(void **state)
     };
     struct t_server *s = t_server_start(&reply, 1);
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         bool fired = true;
 
@@ -88,7 +88,7 @@ static void every_failed_allocation_is_handled(void **state)
 }
 
 /* Silence in the middle of a buffer: what is in it stays, and the rest is asked for again. */
-static void a_silent_server_is_asked_again(void **state)
+TEST(a_silent_server_is_asked_again)
 {
     static const struct t_reply script[] = {
         {.body = body, .len = BYTES, .etag = V1, .stall = true, .stall_after = 70000},
@@ -96,7 +96,6 @@ static void a_silent_server_is_asked_again(void **state)
     struct t_server *s = t_server_start(script, 2);
     struct t_pull t;
 
-    (void)state;
     t_pull_init(&t, BYTES);
     t.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x")};
     t.options.max_kept_buffers = 3;
@@ -114,7 +113,7 @@ static void a_silent_server_is_asked_again(void **state)
 }
 
 /* Forbidden redirect targets, and too many redirects. */
-static void redirects_that_are_not_followed(void **state)
+TEST(redirects_that_are_not_followed)
 {
     static const struct {
         const char *location;
@@ -131,7 +130,6 @@ static void redirects_that_are_not_followed(void **state)
         {"", DC_BAD_INPUT, "answers 302, expected 200"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply reply = {.status = 302, .headers = rows[i].location, .body = ""};
         struct t_server *s = t_server_start(&reply, 1);
@@ -151,10 +149,5 @@ static void redirects_that_are_not_followed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_failed_allocation_is_handled),
-        cmocka_unit_test(a_silent_server_is_asked_again),
-        cmocka_unit_test(redirects_that_are_not_followed),
-    };
-    return cmocka_run_group_tests(tests, body_make, NULL);
+    return t_run_tests(body_make, NULL);
 }

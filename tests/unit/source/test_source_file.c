@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_source_file.c - a file is read completely only if it stays unchanged. */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/source.h"
 
 enum { BYTES = 1000 };
@@ -65,7 +60,7 @@ static uint64_t pull_all(struct dc_source *s, struct dc_err *err)
     return at;
 }
 
-static void whole_file_or_its_head_is_read(void **state)
+TEST_WITH(whole_file_or_its_head_is_read, file_make, file_drop)
 {
     static const uint64_t head[] = {0, 1, 512, BYTES, BYTES + 1};
 
@@ -84,7 +79,7 @@ static void whole_file_or_its_head_is_read(void **state)
 
 enum change { SHORTER, LONGER, TOUCHED };
 
-static void modified_file_is_detected(void **state)
+TEST_WITH(modified_file_is_detected, file_make, file_drop)
 {
     static const enum change changes[] = {TOUCHED, LONGER, SHORTER};
 
@@ -109,7 +104,7 @@ static void modified_file_is_detected(void **state)
     }
 }
 
-static void a_change_is_noticed_without_the_end(void **state)
+TEST_WITH(a_change_is_noticed_without_the_end, file_make, file_drop)
 {
     const struct timespec then[2] = {{.tv_sec = 2}, {.tv_sec = 2}};
     struct dc_source *s = NULL;
@@ -125,7 +120,7 @@ static void a_change_is_noticed_without_the_end(void **state)
     dc_stage_close(&s->st);
 }
 
-static void another_file_is_refused(void **state)
+TEST_WITH(another_file_is_refused, file_make, file_drop)
 {
     struct dc_source *s = NULL;
     struct dc_err err = {0};
@@ -141,7 +136,7 @@ static void another_file_is_refused(void **state)
     assert_int_equal(err.kind, DC_CHANGED);
 }
 
-static void seek_works_only_inside_the_file(void **state)
+TEST_WITH(seek_works_only_inside_the_file, file_make, file_drop)
 {
     struct dc_source *s = NULL;
     struct dc_err err = {0};
@@ -160,7 +155,7 @@ static void seek_works_only_inside_the_file(void **state)
     dc_stage_close(&s->st);
 }
 
-static void missing_paths_and_directories_are_refused(void **state)
+TEST_WITH(missing_paths_and_directories_are_refused, file_make, file_drop)
 {
     static const struct {
         const char *path;
@@ -173,7 +168,6 @@ static void missing_paths_and_directories_are_refused(void **state)
         {"", DC_BAD_INPUT},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_source *s = NULL;
         struct dc_err err = {0};
@@ -209,7 +203,7 @@ static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint
     dc_stage_close(&s->st);
 }
 
-static void large_holes_are_not_read(void **state)
+TEST_WITH(large_holes_are_not_read, file_make, file_drop)
 {
     const uint64_t size = 64 * DC_GIB;
     int fd = open(*state, O_WRONLY | O_CLOEXEC);
@@ -247,7 +241,7 @@ off_t __wrap_lseek(int fd, off_t off, int whence)
 }
 
 /* Seeking to each of thousands of small holes would cost as much as reading them. */
-static void small_holes_are_not_looked_for(void **state)
+TEST_WITH(small_holes_are_not_looked_for, file_make, file_drop)
 {
     enum { HOLES = 8192, STRIDE = 8192 };
     int fd = open(*state, O_WRONLY | O_CLOEXEC);
@@ -263,20 +257,4 @@ static void small_holes_are_not_looked_for(void **state)
     if (zero > 0) /* the large one behind them is found soon */
         assert_true(zero >= 192 * DC_MIB);
     close(fd);
-}
-
-int main(void)
-{
-#define TEST(f) cmocka_unit_test_setup_teardown(f, file_make, file_drop)
-    const struct CMUnitTest tests[] = {
-        TEST(whole_file_or_its_head_is_read),
-        TEST(modified_file_is_detected),
-        TEST(a_change_is_noticed_without_the_end),
-        TEST(another_file_is_refused),
-        TEST(seek_works_only_inside_the_file),
-        TEST(missing_paths_and_directories_are_refused),
-        TEST(large_holes_are_not_read),
-        TEST(small_holes_are_not_looked_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/http.h"
 #include "unit/source/source_fixture.h"
 
@@ -45,7 +46,7 @@ static void same(const struct t_pull *t, uint64_t off, uint64_t len)
  * The head is read into lent buffers, and the rest into kept ones, which are all full except
  * the last.
  */
-static void kept_buffers_are_filled(void **state)
+TEST(kept_buffers_are_filled)
 {
     static const struct t_reply replies[] = {
         {WHOLE},
@@ -56,7 +57,6 @@ static void kept_buffers_are_filled(void **state)
     };
     static const unsigned keeps[] = {0, 1, 2, T_BUFFERS - 1};
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(replies) * DC_LEN(keeps); i++) {
         struct t_server *s = t_server_start(&replies[i / DC_LEN(keeps)], 1);
         struct t_pull t;
@@ -86,13 +86,12 @@ static void kept_buffers_are_filled(void **state)
 }
 
 /* A decoder keeps no buffers, and gets larger pieces once the download has run for a while. */
-static void consumer_without_kept_buffers_gets_full_spans(void **state)
+TEST(consumer_without_kept_buffers_gets_full_spans)
 {
     static const struct t_reply reply = {WHOLE};
     struct t_server *s = t_server_start(&reply, 1);
     struct t_pull t;
 
-    (void)state;
     for (unsigned keeps = 0; keeps < 4; keeps += 3) {
         begin(&t, s);
         t.options.max_kept_buffers = keeps;
@@ -109,7 +108,7 @@ static void consumer_without_kept_buffers_gets_full_spans(void **state)
 }
 
 /* All ranges use one connection, because each is read to its end. */
-static void consecutive_ranges_share_one_connection(void **state)
+TEST(consecutive_ranges_share_one_connection)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};
     static const struct {
@@ -125,7 +124,6 @@ static void consecutive_ranges_share_one_connection(void **state)
         {0, UINT64_MAX, BYTES, NULL},
     };
 
-    (void)state;
     for (size_t keeps = 0; keeps < 4; keeps++) {
         struct t_server *s = t_server_start(&reply, 1);
         struct t_pull t;
@@ -162,13 +160,12 @@ static void consecutive_ranges_share_one_connection(void **state)
 }
 
 /* The data of the old range is discarded. */
-static void a_seek_may_come_at_any_time(void **state)
+TEST(a_seek_may_come_at_any_time)
 {
     static const struct t_reply reply = {WHOLE, .last_modified = DATE, .date = LATER};
     struct t_server *s = t_server_start(&reply, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.options.max_kept_buffers = 3;
     t_pull_open(&t);
@@ -188,7 +185,7 @@ static void a_seek_may_come_at_any_time(void **state)
 }
 
 /* The first response promises range support, but later ones break that promise. */
-static void windows_that_are_not_served(void **state)
+TEST(windows_that_are_not_served)
 {
     static const char multipart[] = "Content-Type: multipart/byteranges; boundary=x\r\n";
     static const struct {
@@ -219,7 +216,6 @@ static void windows_that_are_not_served(void **state)
         {"gone", {.status = 404, .body = ""}, DC_NOT_FOUND, "404 (not found)"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply script[] = {{WHOLE, .etag = V1}, rows[i].reply};
         struct t_server *s = t_server_start(script, 2);
@@ -240,7 +236,7 @@ static void windows_that_are_not_served(void **state)
 }
 
 /* The first response shows that seeking is impossible. Reading from the start always works. */
-static void without_ranges_there_is_no_seek(void **state)
+TEST(without_ranges_there_is_no_seek)
 {
     static const struct t_reply replies[] = {
         {WHOLE, .etag = V1, .ignore_range = true},
@@ -248,7 +244,6 @@ static void without_ranges_there_is_no_seek(void **state)
         {WHOLE, .last_modified = DATE, .date = DATE},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(replies); i++) {
         struct t_server *s = t_server_start(&replies[i], 1);
         struct t_pull t;
@@ -268,7 +263,7 @@ static void without_ranges_there_is_no_seek(void **state)
     }
 }
 
-static void a_broken_range_resumes(void **state)
+TEST(a_broken_range_resumes)
 {
     static const struct t_reply script[] = {
         {WHOLE, .etag = V1, .cut = true, .cut_after = 30000},
@@ -279,7 +274,6 @@ static void a_broken_range_resumes(void **state)
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.options.max_kept_buffers = 2;
     t.options.validator = V1;
@@ -298,13 +292,12 @@ static void a_broken_range_resumes(void **state)
 }
 
 /* Each connection delivers a little data, which is slow but no reason to give up. */
-static void progress_is_no_failure(void **state)
+TEST(progress_is_no_failure)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1, .cut = true, .cut_after = 20000};
     struct t_server *s = t_server_start(&reply, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.options.max_tries = 2;
     t_pull_open(&t);
@@ -316,7 +309,7 @@ static void progress_is_no_failure(void **state)
 }
 
 /* Received bytes count as progress before they fill a buffer, which takes minutes at 1 kB/s. */
-static void buffered_bytes_count_as_progress(void **state)
+TEST(buffered_bytes_count_as_progress)
 {
     static const struct t_reply reply = {WHOLE, .stall = true, .stall_after = 3000};
     struct t_server *s = t_server_start(&reply, 1);
@@ -324,7 +317,6 @@ static void buffered_bytes_count_as_progress(void **state)
     struct dc_err err = {0};
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.options.max_kept_buffers = 2;
     t.keep = true;
@@ -338,7 +330,7 @@ static void buffered_bytes_count_as_progress(void **state)
 }
 
 /* All data has arrived except the final chunk marker. A 416 then confirms the end. */
-static void the_end_of_a_body_without_length(void **state)
+TEST(the_end_of_a_body_without_length)
 {
     static const struct {
         const char *name;
@@ -350,7 +342,6 @@ static void the_end_of_a_body_without_length(void **state)
         {"no size", "", DC_CHANGED},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct t_reply script[] = {
             {WHOLE, .etag = V1, .chunked = true, .cut = true, .cut_after = BYTES},
@@ -375,14 +366,13 @@ static void the_end_of_a_body_without_length(void **state)
     }
 }
 
-static void two_sources_can_share_connections(void **state)
+TEST(two_sources_can_share_connections)
 {
     static const struct t_reply reply = {WHOLE, .etag = V1};
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_http *http = NULL;
     struct t_pull a, b;
 
-    (void)state;
     begin(&a, s);
     begin(&b, s);
     dc_loop_free(b.loop);
@@ -413,7 +403,7 @@ static void two_sources_can_share_connections(void **state)
     t_server_stop(s);
 }
 
-static void address_rules_and_rate_limit_come_from_the_spec(void **state)
+TEST(address_rules_and_rate_limit_come_from_the_spec)
 {
     static const struct t_reply reply = {.body = body, .len = 60000};
     const char *const deny[] = {"127.0.0.0/8", NULL}, *const bad[] = {"everything", NULL};
@@ -421,7 +411,6 @@ static void address_rules_and_rate_limit_come_from_the_spec(void **state)
     struct dc_source *none = NULL;
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.spec.bytes_per_s = 200000;
     t_pull_open(&t);
@@ -446,19 +435,5 @@ static void address_rules_and_rate_limit_come_from_the_spec(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(kept_buffers_are_filled),
-        cmocka_unit_test(consumer_without_kept_buffers_gets_full_spans),
-        cmocka_unit_test(consecutive_ranges_share_one_connection),
-        cmocka_unit_test(a_seek_may_come_at_any_time),
-        cmocka_unit_test(windows_that_are_not_served),
-        cmocka_unit_test(without_ranges_there_is_no_seek),
-        cmocka_unit_test(a_broken_range_resumes),
-        cmocka_unit_test(progress_is_no_failure),
-        cmocka_unit_test(buffered_bytes_count_as_progress),
-        cmocka_unit_test(the_end_of_a_body_without_length),
-        cmocka_unit_test(two_sources_can_share_connections),
-        cmocka_unit_test(address_rules_and_rate_limit_come_from_the_spec),
-    };
-    return cmocka_run_group_tests(tests, body_make, NULL);
+    return t_run_tests(body_make, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "base/num.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "net/http.h"
 #include "unit/source/source_fixture.h"
 
@@ -47,14 +48,13 @@ static void has(struct t_server *s, size_t i, const char *text)
         fail_msg("\"%s\" is not in request %zu: %s", text, i, request ? request : "none");
 }
 
-static void requests_are_signed_and_resume_the_same_version(void **state)
+TEST(requests_are_signed_and_resume_the_same_version)
 {
     static const struct t_reply replies[] = {{WHOLE, .cut = true, .cut_after = 170000},
                                              {WHOLE}};
     struct t_server *s = t_server_start(replies, 2);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.spec.headers = token;
     t_pull_open(&t);
@@ -73,13 +73,12 @@ static void requests_are_signed_and_resume_the_same_version(void **state)
     t_server_stop(s);
 }
 
-static void public_objects_need_no_keys(void **state)
+TEST(public_objects_need_no_keys)
 {
     static const struct t_reply reply = {WHOLE};
     struct t_server *s = t_server_start(&reply, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.spec.user = t.spec.password = NULL;
     t_pull_open(&t);
@@ -90,7 +89,7 @@ static void public_objects_need_no_keys(void **state)
 }
 
 /* Amazon reports it in a header, and other servers in the error document. */
-static void region_is_taken_from_the_response(void **state)
+TEST(region_is_taken_from_the_response)
 {
     static const struct t_reply rows[][2] = {
         {{.status = 301,
@@ -102,7 +101,6 @@ static void region_is_taken_from_the_response(void **state)
          {WHOLE}},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_server *s = t_server_start(rows[i], 2);
         struct t_pull t;
@@ -117,7 +115,7 @@ static void region_is_taken_from_the_response(void **state)
     }
 }
 
-static void other_connections_reuse_the_region(void **state)
+TEST(other_connections_reuse_the_region)
 {
     static const struct t_reply replies[] = {
         {.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"}, {WHOLE}};
@@ -126,7 +124,6 @@ static void other_connections_reuse_the_region(void **state)
     struct t_pull t, second;
     struct dc_loop *loop;
 
-    (void)state;
     begin(&t, s);
     assert_int_equal(dc_http_new(t.loop, &http, &t.err), 0);
     t.options.http = http;
@@ -151,52 +148,7 @@ static void other_connections_reuse_the_region(void **state)
     t_server_stop(s);
 }
 
-/* A checksum of the parts' checksums is not that of the object. */
-static void probe_reports_the_whole_object_checksum(void **state)
-{
-#define SUM "x-amz-checksum-sha256: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
-    static const struct {
-        const char *name;
-        struct t_reply replies[3];
-        const char *digest;
-        size_t requests;
-    } rows[] = {
-        {"a checksum of the whole object",
-         {{WHOLE, .headers = SUM "\r\n"}, {WHOLE}},
-         "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
-         2},
-        {"a checksum of the parts", {{WHOLE, .headers = SUM "-3\r\n"}, {WHOLE}}, "", 2},
-        {"the HEAD request is denied", {{.status = 403}, {WHOLE}}, "", 2},
-        {"the bucket is in another region",
-         {{.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"},
-          {WHOLE, .headers = SUM "\r\n"},
-          {WHOLE}},
-         "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
-         3},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct t_server *s = t_server_start(rows[i].replies, rows[i].requests);
-        struct t_pull t;
-
-        print_message("%s\n", rows[i].name);
-        begin(&t, s);
-        t.options.head_bytes = 1000;
-        t_pull_open(&t);
-        t_pull_all(&t, DC_OK);
-        assert_int_equal(t.bytes, 1000);
-        assert_string_equal(t.src->info.digest, rows[i].digest);
-        assert_int_equal(t_server_requests(s), rows[i].requests);
-        has(s, 0, "HEAD /images/");
-        has(s, 0, "x-amz-checksum-mode: ENABLED");
-        has(s, rows[i].requests - 1, "GET /images/");
-        t_pull_close(&t);
-        t_server_stop(s);
-    }
-}
-
-static void refusals_are_explained(void **state)
+TEST(refusals_are_explained)
 {
     static const struct {
         struct t_reply reply;
@@ -226,7 +178,6 @@ static void refusals_are_explained(void **state)
          2},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct t_server *s = t_server_start(&rows[i].reply, 1);
         struct t_pull t;
@@ -243,8 +194,52 @@ static void refusals_are_explained(void **state)
     }
 }
 
+/* A checksum of the parts' checksums is not that of the object. */
+TEST(probe_reports_the_whole_object_checksum)
+{
+#define SUM "x-amz-checksum-sha256: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
+    static const struct {
+        const char *name;
+        struct t_reply replies[3];
+        const char *digest;
+        size_t requests;
+    } rows[] = {
+        {"a checksum of the whole object",
+         {{WHOLE, .headers = SUM "\r\n"}, {WHOLE}},
+         "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
+         2},
+        {"a checksum of the parts", {{WHOLE, .headers = SUM "-3\r\n"}, {WHOLE}}, "", 2},
+        {"the HEAD request is denied", {{.status = 403}, {WHOLE}}, "", 2},
+        {"the bucket is in another region",
+         {{.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"},
+          {WHOLE, .headers = SUM "\r\n"},
+          {WHOLE}},
+         "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
+         3},
+    };
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct t_server *s = t_server_start(rows[i].replies, rows[i].requests);
+        struct t_pull t;
+
+        print_message("%s\n", rows[i].name);
+        begin(&t, s);
+        t.options.head_bytes = 1000;
+        t_pull_open(&t);
+        t_pull_all(&t, DC_OK);
+        assert_int_equal(t.bytes, 1000);
+        assert_string_equal(t.src->info.digest, rows[i].digest);
+        assert_int_equal(t_server_requests(s), rows[i].requests);
+        has(s, 0, "HEAD /images/");
+        has(s, 0, "x-amz-checksum-mode: ENABLED");
+        has(s, rows[i].requests - 1, "GET /images/");
+        t_pull_close(&t);
+        t_server_stop(s);
+    }
+}
+
 /* Keys, signature and token are sent to only one host. */
-static void other_hosts_get_no_keys(void **state)
+TEST(other_hosts_get_no_keys)
 {
     static const struct t_reply reply = {WHOLE};
     struct t_server *other = t_server_start(&reply, 1);
@@ -254,7 +249,6 @@ static void other_hosts_get_no_keys(void **state)
     struct t_server *s = t_server_start(&redirect, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.spec.headers = token;
     t_pull_open(&t);
@@ -269,15 +263,5 @@ static void other_hosts_get_no_keys(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_are_signed_and_resume_the_same_version),
-        cmocka_unit_test(public_objects_need_no_keys),
-        cmocka_unit_test(region_is_taken_from_the_response),
-        cmocka_unit_test(other_connections_reuse_the_region),
-        cmocka_unit_test(refusals_are_explained),
-        cmocka_unit_test(probe_reports_the_whole_object_checksum),
-        cmocka_unit_test(other_hosts_get_no_keys),
-    };
-
-    return cmocka_run_group_tests(tests, body_make, NULL);
+    return t_run_tests(body_make, NULL);
 }

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "lib/http_server.h"
 #include "lib/oci_image.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
 enum { BYTES = 300001 };
@@ -58,11 +59,10 @@ static void asked(struct t_server *s, size_t i, const char *text, bool want)
 }
 
 /* Plain, gzip and zstd; kept buffers or none; a connection that is cut goes on by range. */
-static void disk_is_read_from_plain_gzip_and_zstd_layers(void **state)
+TEST(disk_is_read_from_plain_gzip_and_zstd_layers)
 {
     t_pack *const packs[] = {NULL, t_pack_gzip, t_pack_zstd};
 
-    (void)state;
     for (unsigned way = 0; way < 12; way++) {
         struct t_oci_image i;
         char url[200];
@@ -92,7 +92,7 @@ static void disk_is_read_from_plain_gzip_and_zstd_layers(void **state)
 }
 
 /* Layers are listed from the lowest up, followed by the expected error or NULL. */
-static void disk_is_chosen_across_layers(void **state)
+TEST(disk_is_chosen_across_layers)
 {
     static const struct {
         const char *layers[T_OCI_LAYERS];
@@ -107,7 +107,6 @@ static void disk_is_chosen_across_layers(void **state)
         {{"disk/a", "disk/b"}, "disk/b and disk/a"},
     };
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         struct t_reply script[2 + T_OCI_LAYERS];
         struct t_oci_image i;
@@ -134,9 +133,8 @@ static void disk_is_chosen_across_layers(void **state)
 }
 
 /* One byte is changed in each response in turn. */
-static void damaged_manifest_config_or_layer_is_detected(void **state)
+TEST(damaged_manifest_config_or_layer_is_detected)
 {
-    (void)state;
     for (unsigned part = 0; part < 3; part++) {
         struct t_oci_image i;
         char url[200], pinned[300];
@@ -166,13 +164,12 @@ static void damaged_manifest_config_or_layer_is_detected(void **state)
     }
 }
 
-static void probed_digest_is_read_although_the_tag_moved(void **state)
+TEST(probed_digest_is_read_although_the_tag_moved)
 {
     struct t_oci_image i;
     char url[200], path[200];
     struct t_pull t;
 
-    (void)state;
     image_make(&i, one, t_pack_gzip);
     const struct t_reply there[] = {
         {T_OCI_MANIFEST(i)}, {T_OCI_CONFIG(i)}, {T_OCI_LAYER(i, 0)}};
@@ -197,13 +194,12 @@ static void probed_digest_is_read_although_the_tag_moved(void **state)
     t_oci_image_free(&i);
 }
 
-static void probe_reads_only_the_head(void **state)
+TEST(probe_reads_only_the_head)
 {
     struct t_oci_image i;
     char url[200];
     struct t_pull t;
 
-    (void)state;
     image_make(&i, (const char *const[T_OCI_LAYERS]){"disk/b", "disk/a"}, NULL);
     const struct t_reply script[] = {
         {T_OCI_MANIFEST(i)}, {T_OCI_CONFIG(i)}, {T_OCI_LAYER(i, 1)}};
@@ -224,14 +220,13 @@ static void probe_reads_only_the_head(void **state)
 
 #define TOKEN(text) .body = text, .len = sizeof text - 1
 
-static void token_is_sent_only_to_the_registry(void **state)
+TEST(token_is_sent_only_to_the_registry)
 {
     static const struct t_reply tokens[] = {{TOKEN("{\"token\":\"t1\",\"expires_in\":300}")}};
     struct t_oci_image i;
     char url[200], wants[300];
     struct t_pull t;
 
-    (void)state;
     image_make(&i, one, NULL);
     struct t_server *service = t_server_start(tokens, 1);
     (void)snprintf(wants, sizeof wants,
@@ -266,13 +261,12 @@ static void token_is_sent_only_to_the_registry(void **state)
     t_oci_image_free(&i);
 }
 
-static void basic_authentication_succeeds_or_is_explained(void **state)
+TEST(basic_authentication_succeeds_or_is_explained)
 {
     static const char wants[] = "WWW-Authenticate: Basic realm=\"x\"\r\n";
     struct t_oci_image i;
     char url[200];
 
-    (void)state;
     image_make(&i, one, NULL);
     const struct t_reply script[] = {{.status = 401, .headers = wants, .body = "", .len = 0},
                                      {T_OCI_MANIFEST(i)},
@@ -314,7 +308,7 @@ static void look(struct dc_loop_timer *timer)
         dc_loop_timer_arm(r->loop, timer, 10);
 }
 
-static void token_is_renewed_during_a_download(void **state)
+TEST(token_is_renewed_during_a_download)
 {
     static const struct t_reply tokens[] = {{TOKEN("{\"token\":\"t1\",\"expires_in\":1}")},
                                             {TOKEN("{\"token\":\"t2\",\"expires_in\":300}")}};
@@ -322,7 +316,6 @@ static void token_is_renewed_during_a_download(void **state)
     char url[200], wants[300];
     struct t_pull t;
 
-    (void)state;
     image_make(&i, one, NULL);
     struct t_server *service = t_server_start(tokens, 2);
     (void)snprintf(wants, sizeof wants, "WWW-Authenticate: Bearer realm=\"%s\"\r\n",
@@ -349,7 +342,7 @@ static void token_is_renewed_during_a_download(void **state)
     t_oci_image_free(&i);
 }
 
-static void only_transient_errors_are_retried(void **state)
+TEST(only_transient_errors_are_retried)
 {
     static const struct {
         int status;
@@ -360,7 +353,6 @@ static void only_transient_errors_are_retried(void **state)
     struct t_oci_image i;
     char url[200];
 
-    (void)state;
     image_make(&i, one, NULL);
     for (size_t n = 0; n < DC_LEN(rows); n++) {
         const struct t_reply script[] = {{.status = rows[n].status, .body = "", .len = 0},
@@ -381,12 +373,11 @@ static void only_transient_errors_are_retried(void **state)
 }
 
 /* The rest of a layer is denied, throttled, or cut off. */
-static void interrupted_layer_resumes_or_fails(void **state)
+TEST(interrupted_layer_resumes_or_fails)
 {
     struct t_oci_image i;
     char url[200];
 
-    (void)state;
     image_make(&i, one, NULL);
     const struct t_reply cut = {T_OCI_LAYER(i, 0), .cut = true, .cut_after = 70000};
     const struct t_reply denied = {.status = 401, .body = "", .len = 0};
@@ -469,13 +460,12 @@ static void assert_never_sent(struct t_server *s, const char *text)
 }
 
 /* The registry redirects everything to a second one, which redirects the layer to a store. */
-static void each_origin_gets_its_own_token(void **state)
+TEST(each_origin_gets_its_own_token)
 {
     char headers[3][200];
     struct t_reply challenge;
     struct t_oci_image i;
 
-    (void)state;
     image_make(&i, one, NULL);
     struct t_server *service = start_token_service(headers[0], &challenge);
     struct t_server *store = t_server_start((struct t_reply[]){{T_OCI_LAYER(i, 0)}}, 1);
@@ -503,9 +493,8 @@ static void each_origin_gets_its_own_token(void **state)
 static const struct t_reply basic_challenge = {
     .status = 401, .headers = "WWW-Authenticate: Basic realm=\"x\"\r\n", .body = ""};
 
-static void another_origin_gets_no_password(void **state)
+TEST(another_origin_gets_no_password)
 {
-    (void)state;
     for (unsigned bearer = 0; bearer < 2; bearer++) {
         char headers[2][200];
         struct t_reply challenge;
@@ -526,13 +515,12 @@ static void another_origin_gets_no_password(void **state)
     }
 }
 
-static void a_401_for_a_layer_is_answered(void **state)
+TEST(a_401_for_a_layer_is_answered)
 {
     char header[200];
     struct t_reply challenge = {.status = 401, .headers = header, .body = ""};
     struct t_oci_image i;
 
-    (void)state;
     image_make(&i, one, NULL);
     const struct t_reply manifest = {T_OCI_MANIFEST(i)}, config = {T_OCI_CONFIG(i)};
     const struct t_reply layer = {T_OCI_LAYER(i, 0)}, bare = {.status = 401, .body = ""};
@@ -584,7 +572,7 @@ static void a_401_for_a_layer_is_answered(void **state)
 }
 
 /* The limit of three renewals starts again with each successful response. */
-static void tokens_of_another_origin_are_renewed(void **state)
+TEST(tokens_of_another_origin_are_renewed)
 {
     enum { CUTS = 4 };
     struct t_reply challenge, of_other[3 * CUTS + 2];
@@ -592,7 +580,6 @@ static void tokens_of_another_origin_are_renewed(void **state)
     struct t_oci_image i;
     struct t_pull t;
 
-    (void)state;
     image_make(&i, one, NULL);
     struct t_server *service = start_token_service(headers[0], &challenge);
     const struct t_reply cut = {T_OCI_LAYER(i, 0), .cut = true, .cut_after = 30000};
@@ -627,21 +614,5 @@ static void tokens_of_another_origin_are_renewed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_is_read_from_plain_gzip_and_zstd_layers),
-        cmocka_unit_test(disk_is_chosen_across_layers),
-        cmocka_unit_test(damaged_manifest_config_or_layer_is_detected),
-        cmocka_unit_test(probed_digest_is_read_although_the_tag_moved),
-        cmocka_unit_test(probe_reads_only_the_head),
-        cmocka_unit_test(token_is_sent_only_to_the_registry),
-        cmocka_unit_test(basic_authentication_succeeds_or_is_explained),
-        cmocka_unit_test(token_is_renewed_during_a_download),
-        cmocka_unit_test(only_transient_errors_are_retried),
-        cmocka_unit_test(interrupted_layer_resumes_or_fails),
-        cmocka_unit_test(each_origin_gets_its_own_token),
-        cmocka_unit_test(another_origin_gets_no_password),
-        cmocka_unit_test(a_401_for_a_layer_is_answered),
-        cmocka_unit_test(tokens_of_another_origin_are_renewed),
-    };
-    return cmocka_run_group_tests(tests, disk_make, NULL);
+    return t_run_tests(disk_make, NULL);
 }

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
 enum { BYTES = 300001 };
@@ -40,7 +41,7 @@ static void same(const struct t_pull *t, uint64_t off, uint64_t len)
 }
 
 /* Without a validator, only the data itself can show that the version has changed. */
-static void download_starts_over_without_a_validator(void **state)
+TEST(download_starts_over_without_a_validator)
 {
     static const char date[] = "Last-Modified: " DATE "\r\nDate: " DATE "\r\n";
     static char other[BYTES];
@@ -74,7 +75,6 @@ static void download_starts_over_without_a_validator(void **state)
          DC_REMOTE},
     };
 
-    (void)state;
     memcpy(other, body, BYTES);
     other[99999]++;
     for (size_t i = 0; i < DC_LEN(rows) * 2; i++) {
@@ -97,7 +97,7 @@ static void download_starts_over_without_a_validator(void **state)
 }
 
 /* A redirector that names another mirror each time; each has a tag of its own, and some lack the file. */
-static void download_stays_with_one_mirror(void **state)
+TEST(download_stays_with_one_mirror)
 {
     static const struct t_reply at_mirrors[] = {
         {WHOLE, .etag = "\"1\"", .last_modified = DATE, .date = LATER, .cut = true,
@@ -115,7 +115,6 @@ static void download_stays_with_one_mirror(void **state)
     char to[4][128];
     struct t_pull t;
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         snprintf(to[i], sizeof to[i], "Location: %s%d\r\n", t_server_url(mirrors, "/m"), i + 1);
         at_first[i] = (struct t_reply){.status = 302, .headers = to[i], .body = ""};
@@ -144,7 +143,7 @@ static void download_stays_with_one_mirror(void **state)
 }
 
 /* Persistent errors are reported early, and so is the reason for a wait. */
-static void long_waits_are_reported(void **state)
+TEST(long_waits_are_reported)
 {
     static const struct t_reply tomorrow = {
         .status = 503, .headers = "Retry-After: 86400\r\n", .body = ""};
@@ -157,7 +156,6 @@ static void long_waits_are_reported(void **state)
     struct t_server *s = t_server_start(&tomorrow, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t_pull_open(&t);
     t_pull_all(&t, DC_REMOTE);
@@ -190,14 +188,13 @@ static void long_waits_are_reported(void **state)
 }
 
 /* Ten bytes a second are no progress, however often they come. */
-static void a_trickle_is_given_up(void **state)
+TEST(a_trickle_is_given_up)
 {
     static const struct t_reply slowly = {WHOLE, .etag = "\"1\"", .fragment = 1,
                                           .pace_ms = 100};
     struct t_server *s = t_server_start(&slowly, 1);
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t.options.stall_timeout_s = 2;
     t.options.max_tries = 1;
@@ -209,14 +206,13 @@ static void a_trickle_is_given_up(void **state)
 }
 
 /* The server may still count the previous connection against a limit. */
-static void refusal_after_a_successful_request_is_retried(void **state)
+TEST(refusal_after_a_successful_request_is_retried)
 {
     static const struct t_reply script[] = {
         {WHOLE, .etag = "\"1\""}, {.status = 403, .body = ""}, {WHOLE, .etag = "\"1\""}};
     struct t_server *s = t_server_start(script, DC_LEN(script));
     struct t_pull t;
 
-    (void)state;
     begin(&t, s);
     t_pull_open(&t);
     assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
@@ -229,12 +225,5 @@ static void refusal_after_a_successful_request_is_retried(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(download_starts_over_without_a_validator),
-        cmocka_unit_test(download_stays_with_one_mirror),
-        cmocka_unit_test(long_waits_are_reported),
-        cmocka_unit_test(a_trickle_is_given_up),
-        cmocka_unit_test(refusal_after_a_successful_request_is_retried),
-    };
-    return cmocka_run_group_tests(tests, body_make, NULL);
+    return t_run_tests(body_make, NULL);
 }

@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_source_ring.c - what goes in comes out, around the end as well. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "lib/test.h"
 #include "source/receive_buffer.h"
 
-static void data_keeps_its_order_across_the_wrap(void **state)
+TEST(data_keeps_its_order_across_the_wrap)
 {
     struct source_ring r;
     unsigned char in = 0, out = 0, piece[7];
 
-    (void)state;
     assert_int_equal(source_ring_init(&r, 10), 0);
     for (size_t round = 0; round < 200; round++) {
         size_t put = round % 7 + 1, free = r.cap - r.len;
@@ -35,12 +28,11 @@ static void data_keeps_its_order_across_the_wrap(void **state)
     source_ring_done(&r);
 }
 
-static void put_stores_all_or_nothing(void **state)
+TEST(put_stores_all_or_nothing)
 {
     struct source_ring r;
     char out[8];
 
-    (void)state;
     assert_int_equal(source_ring_init(&r, 4), 0);
     assert_false(source_ring_put(&r, "12345", 5));
     assert_true(source_ring_put(&r, "1234", 4));
@@ -51,12 +43,11 @@ static void put_stores_all_or_nothing(void **state)
     source_ring_done(&r);
 }
 
-static void resized_ring_keeps_its_data(void **state)
+TEST(resized_ring_keeps_its_data)
 {
     struct source_ring r;
     char got[8] = "";
 
-    (void)state;
     assert_int_equal(source_ring_init(&r, 6), 0);
     assert_true(source_ring_put(&r, "abcde", 5));
     assert_int_equal(source_ring_take(&r, got, 3), 3);
@@ -67,14 +58,4 @@ static void resized_ring_keeps_its_data(void **state)
     assert_int_equal(source_ring_take(&r, got, sizeof got), 7);
     assert_memory_equal(got, "defghij", 7);
     source_ring_done(&r);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(resized_ring_keeps_its_data),
-        cmocka_unit_test(data_keeps_its_order_across_the_wrap),
-        cmocka_unit_test(put_stores_all_or_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

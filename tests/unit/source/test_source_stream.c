@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "lib/test.h"
 #include "unit/source/source_fixture.h"
 
 enum { BYTES = 300001 };
@@ -68,11 +69,10 @@ static void begin(struct t_pull *t, int fd)
 
 enum way { PIPE, SOCKET, UNWATCHED, WAYS };
 
-static void every_kind_of_stream_is_read_completely(void **state)
+TEST(every_kind_of_stream_is_read_completely)
 {
     static const size_t fragments[] = {7, 4096, BYTES};
 
-    (void)state;
     for (size_t i = 0; i < WAYS * 2 * DC_LEN(fragments); i++) {
         enum way way = i % WAYS;
         struct writer w = {.fragment = fragments[i / WAYS % DC_LEN(fragments)]};
@@ -112,13 +112,12 @@ static void every_kind_of_stream_is_read_completely(void **state)
     }
 }
 
-static void file_is_read_from_its_current_offset(void **state)
+TEST(file_is_read_from_its_current_offset)
 {
     char path[] = "/var/tmp/decant-stream-XXXXXX";
     int fd = mkstemp(path);
     struct t_pull t;
 
-    (void)state;
     unlink(path);
     assert_int_equal(write(fd, body, BYTES), BYTES);
     for (uint64_t from = 0; from <= BYTES; from += BYTES / 3) {
@@ -148,14 +147,13 @@ static void file_is_read_from_its_current_offset(void **state)
 }
 
 /* The source is closed while a pull waits, and the loop stops watching it. */
-static void source_can_be_closed_while_a_pull_waits(void **state)
+TEST(source_can_be_closed_while_a_pull_waits)
 {
     char byte;
     struct dc_span span = {.buf = &byte, .cap = 1};
     struct t_pull t;
     int fd[2];
 
-    (void)state;
     assert_int_equal(pipe2(fd, O_CLOEXEC | O_NONBLOCK), 0);
     begin(&t, fd[0]);
     t_pull_open(&t);
@@ -172,14 +170,13 @@ static void source_can_be_closed_while_a_pull_waits(void **state)
     close(fd[1]);
 }
 
-static void unreadable_descriptors_are_refused(void **state)
+TEST(unreadable_descriptors_are_refused)
 {
     struct dc_source_options options;
     int fds[] = {-1, open("/tmp", O_RDONLY | O_CLOEXEC),
                  open("/dev/null", O_WRONLY | O_CLOEXEC),
                  open("/dev/null", O_PATH | O_CLOEXEC)};
 
-    (void)state;
     dc_source_options_default(&options);
     for (size_t i = 0; i < DC_LEN(fds); i++) {
         const struct dc_source_spec spec = {.kind = DC_SOURCE_STREAM, .fd = fds[i]};
@@ -196,9 +193,8 @@ static void unreadable_descriptors_are_refused(void **state)
 }
 
 /* Nothing is at address 0 of any process: EIO. */
-static void a_read_error_is_reported(void **state)
+TEST(a_read_error_is_reported)
 {
-    (void)state;
     for (unsigned keeps = 0; keeps < 2; keeps++) {
         int fd = open("/proc/self/mem", O_RDONLY | O_CLOEXEC);
         struct t_pull t;
@@ -216,12 +212,5 @@ static void a_read_error_is_reported(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_kind_of_stream_is_read_completely),
-        cmocka_unit_test(file_is_read_from_its_current_offset),
-        cmocka_unit_test(source_can_be_closed_while_a_pull_waits),
-        cmocka_unit_test(unreadable_descriptors_are_refused),
-        cmocka_unit_test(a_read_error_is_reported),
-    };
-    return cmocka_run_group_tests(tests, body_make, NULL);
+    return t_run_tests(body_make, NULL);
 }

@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/source/test_source_version.c - which changes of ETag, date and size make another version. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "source/http/file_version.h"
 
 #define MONDAY  "Mon, 01 Jan 2024 00:00:00 GMT"
 #define TUESDAY "Tue, 02 Jan 2024 00:00:00 GMT"
 
-static void every_known_validator_counts(void **state)
+TEST(every_known_validator_counts)
 {
     static const struct {
         const char *name;
@@ -36,7 +30,6 @@ static void every_known_validator_counts(void **state)
          DC_VERSION_SAME},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char text[DC_VERSION_TEXT];
 
@@ -49,20 +42,10 @@ static void every_known_validator_counts(void **state)
     }
 }
 
-static void conditions_prefer_a_strong_etag(void **state)
+TEST(conditions_prefer_a_strong_etag)
 {
     const struct dc_version strong = {"\"1\"", MONDAY, 0}, weak = {"W/\"1\"", MONDAY, 0};
 
-    (void)state;
     assert_string_equal(dc_version_get_condition(&strong), "\"1\"");
     assert_string_equal(dc_version_get_condition(&weak), MONDAY);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_known_validator_counts),
-        cmocka_unit_test(conditions_prefer_a_strong_etag),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

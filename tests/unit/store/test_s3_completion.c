@@ -3,19 +3,14 @@
  * unit/store/test_s3_completion.c - a store that takes minutes to complete a multipart upload.
  * The test moves the clock.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "decant/loop.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "store/store.h"
 
 #define PART_ETAG "\"0cc175b9c0f1b6a831c399e269772661\""
@@ -120,11 +115,10 @@ static void wait_silently(uint64_t seconds)
         step_loop();
 }
 
-static void silence_is_awaited(void **state)
+TEST(silence_is_awaited)
 {
     static const struct t_reply late = {TEXT("  \n" RESULT), .hold_after = 1};
 
-    (void)state;
     start_completion(&late, 1);
     wait_silently(3000);
     t_server_go(server);
@@ -134,11 +128,10 @@ static void silence_is_awaited(void **state)
     end_completion();
 }
 
-static void endless_silence_times_out(void **state)
+TEST(endless_silence_times_out)
 {
     static const struct t_reply script[] = {{TEXT(RESULT), .stall = true}, STATUS(404)};
 
-    (void)state;
     start_completion(script, DC_LEN(script));
     while (t_server_requests(server) < 2 && !call.finished)
         wait_silently(30);
@@ -149,11 +142,10 @@ static void endless_silence_times_out(void **state)
 }
 
 /* Five minutes pass for each byte, so the response takes many hours. */
-static void any_byte_is_progress(void **state)
+TEST(any_byte_is_progress)
 {
     static const struct t_reply slow = {TEXT(RESULT), .fragment = 1, .pace_ms = 1};
 
-    (void)state;
     start_completion(&slow, 1);
     for (uint64_t sent = 0; !call.finished; step_loop()) {
         const uint64_t now = t_server_sent(server);
@@ -166,7 +158,7 @@ static void any_byte_is_progress(void **state)
     end_completion();
 }
 
-static void lost_response_is_followed_up(void **state)
+TEST(lost_response_is_followed_up)
 {
     static const struct {
         const char *name;
@@ -212,7 +204,6 @@ static void lost_response_is_followed_up(void **state)
         {"the list is too long", {ERROR(416, "InvalidRange", "")}, 1, DC_BAD_INPUT, "too long"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         start_completion(rows[i].script, rows[i].requests);
         run_until_finished();
@@ -223,16 +214,4 @@ static void lost_response_is_followed_up(void **state)
         assert_true(rows[i].kind != DC_OK || dc_etag_is_same(call.object.etag, OBJECT_ETAG));
         end_completion();
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(silence_is_awaited),
-        cmocka_unit_test(endless_silence_times_out),
-        cmocka_unit_test(any_byte_is_progress),
-        cmocka_unit_test(lost_response_is_followed_up),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/store/test_s3_refusal.c - an S3 store points out a badly pasted key. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/text/buf.h"
 #include "lib/http_server.h"
+#include "lib/test.h"
 #include "store/store.h"
 
 static bool is_never_stopped(void *arg)
@@ -18,7 +13,7 @@ static bool is_never_stopped(void *arg)
     return false;
 }
 
-static void quoted_key_is_explained(void **state)
+TEST(quoted_key_is_explained)
 {
     static const struct t_reply denied = {.status = 403, .body = ""};
     struct t_server *server = t_server_start(&denied, 1);
@@ -30,7 +25,6 @@ static void quoted_key_is_explained(void **state)
     struct dc_store *store;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_loop_new(&access.loop, &err), 0);
     assert_int_equal(dc_store_open(&access, &store, &err), 0);
     call.store = store;
@@ -41,13 +35,4 @@ static void quoted_key_is_explained(void **state)
     dc_store_close(&store);
     dc_loop_free(access.loop);
     t_server_stop(server);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(quoted_key_is_explained),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

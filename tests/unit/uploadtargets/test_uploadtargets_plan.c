@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_uploadtargets_plan.c - what clients of CDI see on a PVC, from its creation to its end; what it is filled from; whom
  * the API server trusts. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "kube/resource.h"
+#include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_data.h"
@@ -81,7 +78,7 @@ static json_t *make_source(json_t *claim)
     return source;
 }
 
-static void each_pvc_gets_the_expected_action(void **state)
+TEST(each_pvc_gets_the_expected_action)
 {
     static const struct {
         const char *name;
@@ -129,7 +126,6 @@ static void each_pvc_gets_the_expected_action(void **state)
          NULL, REST, "", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = parse(rows[i].claim), *body = NULL;
         enum action action =
@@ -148,13 +144,12 @@ static void each_pvc_gets_the_expected_action(void **state)
     }
 }
 
-static void a_bound_pvc_is_not_assumed_to_be_populated(void **state)
+TEST(a_bound_pvc_is_not_assumed_to_be_populated)
 {
     dc_autojson json_t *claim = parse("{" META(
         "," LABEL ",\"annotations\":{\"k8s.io/CloneOf\":\"true\"}") "," IMPORT "," BOUND "}");
     dc_autojson json_t *patch = NULL;
 
-    (void)state;
     assert_int_equal(reconcile(claim, NULL, DC_DATA_AWAITED, &patch), REST);
     assert_int_equal(reconcile(claim, NULL, DC_DATA_MISSING, &patch), ANNOTATE);
     assert_string_equal(dc_json_annotation(patch, DC_ANNOTATION_CDI_POD_PHASE), "Failed");
@@ -162,13 +157,12 @@ static void a_bound_pvc_is_not_assumed_to_be_populated(void **state)
                                              DC_ANNOTATION_CDI_CLONE_DONE)));
 }
 
-static void a_finished_clone_from_a_cdi_source_is_annotated(void **state)
+TEST(a_finished_clone_from_a_cdi_source_is_annotated)
 {
     dc_autojson json_t *claim = parse("{" META(",\"annotations\":{\"" DC_ANNOTATION_TRANSLATED
                                                "\":\"claim-u1\"}") "," CDI_CLONE "," BOUND "}");
     dc_autojson json_t *filled = NULL, *empty = NULL;
 
-    (void)state;
     assert_int_equal(reconcile(claim, NULL, DC_DATA_PRESENT, &filled), ANNOTATE);
     assert_string_equal(dc_json_annotation(filled, DC_ANNOTATION_CDI_CLONE_PHASE), "Succeeded");
     assert_string_equal(dc_json_annotation(filled, DC_ANNOTATION_CDI_PROGRESS), "100.0%");
@@ -177,13 +171,12 @@ static void a_finished_clone_from_a_cdi_source_is_annotated(void **state)
     assert_null(dc_json_annotation(empty, DC_ANNOTATION_CDI_PROGRESS));
 }
 
-static void an_upload_is_created_and_owned_by_its_pvc(void **state)
+TEST(an_upload_is_created_and_owned_by_its_pvc)
 {
     dc_autojson json_t *claim = parse("{" META(
         ",\"annotations\":{\"cdi.kubevirt.io/storage.contentType\":\"archive\"}") "," REF "}");
     dc_autojson json_t *upload = make_source(claim);
 
-    (void)state;
     assert_true(dc_json_text_is(upload, "metadata.name", "up"));
     assert_true(dc_json_text_is(upload, "metadata.namespace", "ns"));
     assert_true(dc_json_text_is(upload, "spec.contentType", "archive"));
@@ -192,7 +185,7 @@ static void an_upload_is_created_and_owned_by_its_pvc(void **state)
 }
 
 /* The keys are those in CDI's documentation, after "cdi.kubevirt.io/storage.". */
-static void cdi_import_annotations_become_an_import(void **state)
+TEST(cdi_import_annotations_become_an_import)
 {
     static const struct {
         const char *notes, *spec;
@@ -221,7 +214,6 @@ static void cdi_import_annotations_become_an_import(void **state)
         {"import.source=none import.endpoint=http://h/a", "{\"blank\":{}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim = parse("{" META("," LABEL) "," IMPORT "}");
         dc_autofree char *notes = strdup(rows[i].notes), *spec = NULL;
@@ -244,7 +236,7 @@ static void cdi_import_annotations_become_an_import(void **state)
     }
 }
 
-static void cdi_clone_annotations_become_a_clone(void **state)
+TEST(cdi_clone_annotations_become_a_clone)
 {
     static const struct {
         const char *source, *spec;
@@ -254,7 +246,6 @@ static void cdi_clone_annotations_become_a_clone(void **state)
                      "\"namespace\":\"n\"}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim =
             json_pack("{s{ss s{ss} s{ss}} s{s{ss ss ss}}}", "metadata", "namespace", "ns",
@@ -275,7 +266,7 @@ static void cdi_clone_annotations_become_a_clone(void **state)
     }
 }
 
-static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
+TEST(the_gateway_ca_is_patched_into_api_service_and_webhook)
 {
     static const struct {
         enum dc_kube_kind caller;
@@ -295,7 +286,6 @@ static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
         {DC_KUBE_MUTATINGWEBHOOK, "{}", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const char *name =
             rows[i].caller == DC_KUBE_APISERVICE ? DC_UPLOAD_API_SERVICE : DC_UPLOAD_WEBHOOK;
@@ -317,18 +307,4 @@ static void the_gateway_ca_is_patched_into_api_service_and_webhook(void **state)
         assert_true(!patch || (dc_json_text_is(last, "path", rows[i].path) &&
                                dc_json_text_is(last, "value", "Y2E=")));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_pvc_gets_the_expected_action),
-        cmocka_unit_test(a_bound_pvc_is_not_assumed_to_be_populated),
-        cmocka_unit_test(a_finished_clone_from_a_cdi_source_is_annotated),
-        cmocka_unit_test(an_upload_is_created_and_owned_by_its_pvc),
-        cmocka_unit_test(cdi_import_annotations_become_an_import),
-        cmocka_unit_test(cdi_clone_annotations_become_a_clone),
-        cmocka_unit_test(the_gateway_ca_is_patched_into_api_service_and_webhook)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

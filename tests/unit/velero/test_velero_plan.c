@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_velero_plan.c - what goes into a backup together, and what becomes of restored objects. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "runtime/storage/restored_claim.h"
 #include "velero/related_objects.h"
 #include "velero/restore.h"
@@ -66,7 +61,7 @@ static void assert_related(const char *object, const char *want)
     assert_string_equal(got, want);
 }
 
-static void the_related_objects_of_each_kind_are_listed(void **state)
+TEST(the_related_objects_of_each_kind_are_listed)
 {
     static const struct {
         const char *object, *want;
@@ -104,13 +99,12 @@ static void the_related_objects_of_each_kind_are_listed(void **state)
          "volumesnapshots.snapshot.storage.k8s.io other/g"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
         assert_related(cases[i].object, cases[i].want);
 }
 
 /* Velero removes the source of a Bound PVC before a plugin sees it. */
-static void the_source_that_velero_strips_from_a_bound_pvc_is_saved(void **state)
+TEST(the_source_that_velero_strips_from_a_bound_pvc_is_saved)
 {
 #define MANAGED_BY(field)                                                                    \
     ",'managedFields':[{'fieldsV1':{'f:spec':{'f:size':{}}}},{'fieldsV1':{'f:spec':{'" field \
@@ -127,7 +121,6 @@ static void the_source_that_velero_strips_from_a_bound_pvc_is_saved(void **state
     };
     dc_autojson json_t *live = parse(CLAIM("", IMPORT, "Bound"));
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autojson json_t *claim = parse(cases[i].claim);
 
@@ -144,7 +137,7 @@ static void the_source_that_velero_strips_from_a_bound_pvc_is_saved(void **state
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
 }
 
-static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
+TEST(each_verdict_changes_the_restored_pvc_accordingly)
 {
     /* As the API server stores it: dataSource is a copy. */
 #define FILLED "'dataSource':{'kind':'Import'}," IMPORT ",'volumeName':'v','size':1"
@@ -197,7 +190,6 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
          CLAIM(",'annotations':{'cdi.kubevirt.io/storage.populatedFor':'c'}", "", "")},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autojson json_t *claim = parse(cases[i].claim), *from = parse(cases[i].from_backup);
         dc_autojson json_t *want = parse(cases[i].want);
@@ -211,7 +203,7 @@ static void each_verdict_changes_the_restored_pvc_accordingly(void **state)
     }
 }
 
-static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
+TEST(a_restored_datavolume_adopts_a_pvc_that_has_its_data)
 {
 #define DATAVOLUME(manager, more) \
     "{'metadata':{'name':'c','managedFields':[{'manager':'" manager "'}]" more "}}"
@@ -235,7 +227,6 @@ static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
          DATAVOLUME("cdi", ",'finalizers':[]")},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autojson json_t *object = parse(cases[i].object), *want = parse(cases[i].want);
         dc_autojson json_t *saved = json_pack("{s{ss}}", "status", "phase", cases[i].phase);
@@ -247,27 +238,13 @@ static void a_restored_datavolume_adopts_a_pvc_that_has_its_data(void **state)
 }
 
 /* It keeps its metadata, and is not presented as the disk of its DataVolume. */
-static void an_unpopulated_pvc_is_annotated_in_the_backup(void **state)
+TEST(an_unpopulated_pvc_is_annotated_in_the_backup)
 {
     dc_autojson json_t *stored = parse(CLAIM(OF_DV, PASSING, "Bound"));
 
-    (void)state;
     assert_true(dc_velero_annotate_unpopulated(stored));
     dc_autojson json_t *claim = json_deep_copy(stored);
     dc_velero_restore_source(claim, stored);
     assert_true(dc_velero_change_claim(claim, stored, DC_VELERO_WITHOUT_SOURCE));
     assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_related_objects_of_each_kind_are_listed),
-        cmocka_unit_test(the_source_that_velero_strips_from_a_bound_pvc_is_saved),
-
-        cmocka_unit_test(each_verdict_changes_the_restored_pvc_accordingly),
-        cmocka_unit_test(a_restored_datavolume_adopts_a_pvc_that_has_its_data),
-        cmocka_unit_test(an_unpopulated_pvc_is_annotated_in_the_backup),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,22 +7,17 @@
 #include <fcntl.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
-#include <setjmp.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
 #include "proto/velero.pb-c.h"
@@ -250,7 +245,7 @@ static int end_plugin(void **state)
     return 0;
 }
 
-static void the_plugin_reports_its_health_and_its_actions(void **state)
+TEST_WITH(the_plugin_reports_its_health_and_its_actions, start_plugin, end_plugin)
 {
     Grpc__Health__V1__HealthCheckRequest health = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
     Generated__Empty empty = GENERATED__EMPTY__INIT;
@@ -282,7 +277,7 @@ static ProtobufCBinaryData bytes_of(const char *text)
  * The object is returned unchanged, with its source. The warning is logged in go-plugin's
  * format.
  */
-static void a_backup_returns_the_object_and_warns_about_missing_data(void **state)
+TEST_WITH(a_backup_returns_the_object_and_warns_about_missing_data, start_plugin, end_plugin)
 {
     static const char claim[] = CLAIM(SOURCE, "Pending");
     Generated__BackupItemActionAppliesToRequest which =
@@ -319,7 +314,7 @@ static void a_backup_returns_the_object_and_warns_about_missing_data(void **stat
 }
 
 /* Velero has removed the source by then, so the plugin reads it from the cluster. */
-static void a_backup_records_the_source_of_a_bound_pvc(void **state)
+TEST_WITH(a_backup_records_the_source_of_a_bound_pvc, start_plugin, end_plugin)
 {
     static const char claim[] = "{\"apiVersion\":\"v1\",\"kind\":\"PersistentVolumeClaim\","
                                 "\"metadata\":{\"name\":\"c\","
@@ -344,7 +339,7 @@ static void a_backup_records_the_source_of_a_bound_pvc(void **state)
     protobuf_c_message_free_unpacked(&r->base, NULL);
 }
 
-static void a_pvc_and_its_source_are_in_one_item_block(void **state)
+TEST_WITH(a_pvc_and_its_source_are_in_one_item_block, start_plugin, end_plugin)
 {
     V1__ItemBlockActionGetRelatedItemsRequest req =
         V1__ITEM_BLOCK_ACTION_GET_RELATED_ITEMS_REQUEST__INIT;
@@ -384,7 +379,7 @@ static bool restore_gives(struct host *h, const char *object, const char *files,
     return contains;
 }
 
-static void a_restore_adapts_pvcs_and_datavolumes(void **state)
+TEST_WITH(a_restore_adapts_pvcs_and_datavolumes, start_plugin, end_plugin)
 {
     static const char claim[] = CLAIM(SOURCE ",\"volumeName\":\"v\"", "Bound");
     static const char datavolume[] =
@@ -409,7 +404,7 @@ static void a_restore_adapts_pvcs_and_datavolumes(void **state)
     pthread_mutex_unlock(&h->api.lock);
 }
 
-static void an_invalid_object_fails_only_its_own_call(void **state)
+TEST_WITH(an_invalid_object_fails_only_its_own_call, start_plugin, end_plugin)
 {
     Generated__ExecuteRequest req = GENERATED__EXECUTE_REQUEST__INIT;
     struct host *h = *state;
@@ -425,24 +420,9 @@ static void an_invalid_object_fails_only_its_own_call(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_plugin_reports_its_health_and_its_actions,
-                                        start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(
-            a_backup_returns_the_object_and_warns_about_missing_data, start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(a_backup_records_the_source_of_a_bound_pvc,
-                                        start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(a_pvc_and_its_source_are_in_one_item_block,
-                                        start_plugin, end_plugin),
-        cmocka_unit_test_setup_teardown(a_restore_adapts_pvcs_and_datavolumes, start_plugin,
-                                        end_plugin),
-        cmocka_unit_test_setup_teardown(an_invalid_object_fails_only_its_own_call, start_plugin,
-                                        end_plugin),
-    };
-
     (void)signal(SIGPIPE, SIG_IGN); /* A client may disconnect early. */
     dc_rpc_init();
-    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = t_run_tests(NULL, NULL);
     dc_rpc_exit();
     return rc;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "runtime/names.h"
 #include "velero/verdict.h"
@@ -52,7 +53,7 @@ static void plan_claim(struct scene *s)
     describe_plan(s, dc_velero_plan_claim(&facts));
 }
 
-static void a_pvc_gets_its_data_or_fails(void **state)
+TEST(a_pvc_gets_its_data_or_fails)
 {
     static const struct scene_case rows[] = {
         {"no data in the backup", "", "fill"},
@@ -87,11 +88,10 @@ static void a_pvc_gets_its_data_or_fails(void **state)
         {"an export's copy with the data mover", MOVED OWNER("VolumeExport"), "keep"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), plan_claim);
 }
 
-static void a_pv_counts_only_if_the_pvc_can_get_it(void **state)
+TEST(a_pv_counts_only_if_the_pvc_can_get_it)
 {
     static const struct scene_case rows[] = {
         {"its PV exists", PV, "keep"},
@@ -112,7 +112,6 @@ static void a_pv_counts_only_if_the_pvc_can_get_it(void **state)
         {"a retained PV of the original namespace", RETAINED MAPPED DATAVOLUME, "skip"},
     };
 
-    (void)state;
     scene_check(BASE, rows, DC_LEN(rows), plan_claim);
 }
 
@@ -121,7 +120,7 @@ static void plan_object(struct scene *s)
     describe_plan(s, dc_velero_plan_object(scene_get(s, "c")));
 }
 
-static void temporary_and_one_time_objects_are_skipped(void **state)
+TEST(temporary_and_one_time_objects_are_skipped)
 {
 #define PROTECTION(kind) "c.apiVersion=" DC_PROTECTION_GROUP "/v1alpha1 c.kind=" kind " "
     static const struct scene_case rows[] = {
@@ -141,18 +140,6 @@ static void temporary_and_one_time_objects_are_skipped(void **state)
         {"a scheduled export", PROTECTION("VolumeExport") "c.status.phase=Scheduled", "leave"},
     };
 
-    (void)state;
     scene_check("c.kind=Import c.apiVersion=" DC_KUBE_GROUP "/v1alpha1 ", rows, DC_LEN(rows),
                 plan_object);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pvc_gets_its_data_or_fails),
-        cmocka_unit_test(a_pv_counts_only_if_the_pvc_can_get_it),
-        cmocka_unit_test(temporary_and_one_time_objects_are_skipped),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

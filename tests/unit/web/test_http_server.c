@@ -4,21 +4,16 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/skip.h"
+#include "lib/test.h"
 #include "web/http_server.h"
 
 /* Advances the server's clock, so that tests need not wait 10 s. */
@@ -175,7 +170,7 @@ static void pass_deadline(const struct dc_web *web, int fd)
     fail_msg("a connection is kept for ever");
 }
 
-static void requests_get_the_expected_responses(void **state)
+TEST(requests_get_the_expected_responses)
 {
     static const struct {
         const char *request, *status, *has, *end;
@@ -213,7 +208,6 @@ static void requests_get_the_expected_responses(void **state)
     };
     struct dc_web *web = serve("127.0.0.1:0");
 
-    (void)state;
     assert_true(dc_web_port(web) > 0);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         char got[8192];
@@ -228,7 +222,7 @@ static void requests_get_the_expected_responses(void **state)
     dc_web_stop(web);
 }
 
-static void malformed_requests_get_an_error_or_are_closed(void **state)
+TEST(malformed_requests_get_an_error_or_are_closed)
 {
     static char huge[200000];
     static const char *const cases[] = {
@@ -243,7 +237,6 @@ static void malformed_requests_get_an_error_or_are_closed(void **state)
     struct dc_web *web = serve("127.0.0.1:0");
     char got[8192];
 
-    (void)state;
     memset(huge, 'x', sizeof huge - 1);
     memcpy(huge, "GET /hello HTTP/1.1\r\nHost: ", 27);
     /* Repeated, to show that no connection slot leaks. */
@@ -262,13 +255,12 @@ static void malformed_requests_get_an_error_or_are_closed(void **state)
 }
 
 /* The ninth connection from one address is closed, without blocking the server. */
-static void connections_per_address_are_limited(void **state)
+TEST(connections_per_address_are_limited)
 {
     struct dc_web *web = serve("127.0.0.1:0");
     char got[1024];
     int fd[8];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(fd); i++) {
         fd[i] = visit(web);
         say(fd[i], "GET /he");
@@ -284,13 +276,12 @@ static void connections_per_address_are_limited(void **state)
         (void)hear(fd[i], got, sizeof got);
 }
 
-static void trickling_request_is_closed_at_its_deadline(void **state)
+TEST(trickling_request_is_closed_at_its_deadline)
 {
     struct dc_web *web = serve("127.0.0.1:0");
     int fd = visit(web);
     char got[1024];
 
-    (void)state;
     say(fd, "GET /hello HT");
     nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
     say(fd, "T"); /* a further byte does not extend the deadline */
@@ -299,33 +290,7 @@ static void trickling_request_is_closed_at_its_deadline(void **state)
     dc_web_stop(web);
 }
 
-static void slow_handler_blocks_neither_others_nor_the_stop(void **state)
-{
-    static const char request[] = "GET /late HTTP/1.1\r\nHost: x\r\n\r\n";
-    struct dc_web *web = serve("127.0.0.1:0");
-    char got[1024];
-
-    (void)state;
-    for (int round = 0; round < 2; round++) {
-        slow.in = slow.go = false;
-        int first = visit(web), second = visit(web);
-        say(first, request);
-        while (!slow.in)
-            nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-        say(second, request);
-        ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
-        assert_non_null(strstr(got, "hello\n"));
-        slow.go = true;
-        if (round == 1)
-            dc_web_stop(web); /* whether they are answered or not */
-        (void)hear(first, got, sizeof got);
-        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
-        (void)hear(second, got, sizeof got);
-        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
-    }
-}
-
-static void invalid_endpoints_are_refused(void **state)
+TEST(invalid_endpoints_are_refused)
 {
     static const struct {
         const char *endpoint;
@@ -347,7 +312,6 @@ static void invalid_endpoints_are_refused(void **state)
         {"192.0.2.1:0", DC_BAD_INPUT, "choose an address of this machine"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_web *web = NULL;
         struct dc_err err = {0};
@@ -361,13 +325,12 @@ static void invalid_endpoints_are_refused(void **state)
     dc_web_stop(NULL);
 }
 
-static void port_in_use_is_busy(void **state)
+TEST(port_in_use_is_busy)
 {
     struct dc_web *web = serve("127.0.0.1:0"), *other = NULL;
     struct dc_err err = {0};
     char endpoint[32];
 
-    (void)state;
     snprintf(endpoint, sizeof endpoint, "127.0.0.1:%d", dc_web_port(web));
     assert_int_equal(dc_web_start(endpoint, routes, &other, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
@@ -376,12 +339,11 @@ static void port_in_use_is_busy(void **state)
     dc_web_stop(serve(endpoint)); /* and is free again at once */
 }
 
-static void ipv6_wildcard_also_accepts_ipv4(void **state)
+TEST(ipv6_wildcard_also_accepts_ipv4)
 {
     int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
     char got[1024];
 
-    (void)state;
     if (probe < 0)
         skip_as_not_applicable("there is no IPv6 loopback address");
     close(probe);
@@ -391,31 +353,39 @@ static void ipv6_wildcard_also_accepts_ipv4(void **state)
     dc_web_stop(web);
 }
 
-static void ipv6_wildcard_falls_back_to_ipv4(void **state)
+TEST(slow_handler_blocks_neither_others_nor_the_stop)
+{
+    static const char request[] = "GET /late HTTP/1.1\r\nHost: x\r\n\r\n";
+    struct dc_web *web = serve("127.0.0.1:0");
+    char got[1024];
+
+    for (int round = 0; round < 2; round++) {
+        slow.in = slow.go = false;
+        int first = visit(web), second = visit(web);
+        say(first, request);
+        while (!slow.in)
+            nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        say(second, request);
+        ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
+        assert_non_null(strstr(got, "hello\n"));
+        slow.go = true;
+        if (round == 1)
+            dc_web_stop(web); /* whether they are answered or not */
+        (void)hear(first, got, sizeof got);
+        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
+        (void)hear(second, got, sizeof got);
+        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
+    }
+}
+
+TEST(ipv6_wildcard_falls_back_to_ipv4)
 {
     char got[1024];
 
-    (void)state;
     lacks_ipv6 = true;
     struct dc_web *web = serve("[::]:0");
     lacks_ipv6 = false;
     ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
     assert_non_null(strstr(got, "hello\n"));
     dc_web_stop(web);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_get_the_expected_responses),
-        cmocka_unit_test(malformed_requests_get_an_error_or_are_closed),
-        cmocka_unit_test(connections_per_address_are_limited),
-        cmocka_unit_test(trickling_request_is_closed_at_its_deadline),
-        cmocka_unit_test(invalid_endpoints_are_refused),
-        cmocka_unit_test(port_in_use_is_busy),
-        cmocka_unit_test(ipv6_wildcard_also_accepts_ipv4),
-        cmocka_unit_test(slow_handler_blocks_neither_others_nor_the_stop),
-        cmocka_unit_test(ipv6_wildcard_falls_back_to_ipv4),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

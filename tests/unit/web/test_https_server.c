@@ -3,21 +3,17 @@
  * The HTTP server with TLS: authorisation, and certificates that arrive late, change or break.
  */
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <curl/curl.h>
-#include <cmocka.h>
 
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "lib/rpc_certs.h"
+#include "lib/test.h"
 #include "web/http_server.h"
 
 /* The page is far larger than a TLS record and the socket's buffers. */
@@ -113,11 +109,10 @@ static long get(struct server *s, const char *scheme, const char *header)
 
 #define GOOD "Authorization: Bearer good"
 
-static void only_an_authorised_request_over_tls_is_served(void **state)
+TEST(only_an_authorised_request_over_tls_is_served)
 {
     struct server s;
 
-    (void)state;
     begin(&s);
     renew_certificate(&s);
     assert_int_equal(get(&s, "https", GOOD), 200);
@@ -131,12 +126,11 @@ static void only_an_authorised_request_over_tls_is_served(void **state)
     end(&s);
 }
 
-static void the_latest_valid_certificate_is_used(void **state)
+TEST(the_latest_valid_certificate_is_used)
 {
     struct dc_err err = {0};
     struct server s;
 
-    (void)state;
     begin(&s);
     assert_int_equal(get(&s, "http", GOOD), 0);
     for (int i = 0; i < 3; i++) {
@@ -150,14 +144,4 @@ static void the_latest_valid_certificate_is_used(void **state)
         assert_int_equal(get(&s, "https", GOOD), 200);
     }
     end(&s);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_authorised_request_over_tls_is_served),
-        cmocka_unit_test(the_latest_valid_certificate_is_used),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,17 +4,12 @@
  * --page it prints a page with everything hostile in it, for metrics_page.py to read.
  */
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
 #include "lib/fault.h"
+#include "lib/test.h"
 #include "web/metrics.h"
 #include "web/process_metrics.h"
 
@@ -66,12 +61,11 @@ static void expect_page(struct dc_metrics *m, const char *want)
     assert_string_equal(page.data ? page.data : "", want);
 }
 
-static void page_shows_counters_gauges_and_histograms(void **state)
+TEST(page_shows_counters_gauges_and_histograms)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &calls), *g = add(m, &level), *h = add(m, &seconds);
 
-    (void)state;
     expect_page(m, "# HELP test_level A level.\n"
                    "# TYPE test_level gauge\n"
                    "test_level 0\n");
@@ -102,7 +96,7 @@ static void page_shows_counters_gauges_and_histograms(void **state)
     dc_metrics_free(m);
 }
 
-static void invalid_metric_definitions_are_refused(void **state)
+TEST(invalid_metric_definitions_are_refused)
 {
     static const uint64_t flat[] = {5, 5};
     static const struct dc_metric cases[] = {
@@ -123,7 +117,6 @@ static void invalid_metric_definitions_are_refused(void **state)
     };
     struct dc_metrics *m = registry();
 
-    (void)state;
     add(m, &level);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_family *f = NULL;
@@ -137,14 +130,13 @@ static void invalid_metric_definitions_are_refused(void **state)
     dc_metrics_free(m);
 }
 
-static void excess_series_are_counted_as_other(void **state)
+TEST(excess_series_are_counted_as_other)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &calls);
     dc_autobuf struct dc_buf out = DC_BUF(1 << 20);
     unsigned lines = 0;
 
-    (void)state;
     for (int i = 0; i < 1000; i++) {
         char method[16];
 
@@ -161,7 +153,25 @@ static void excess_series_are_counted_as_other(void **state)
     dc_metrics_free(m);
 }
 
-static void cleared_series_make_room_for_new_ones(void **state)
+TEST(a_family_with_an_unknown_label_is_not_on_the_open_page)
+{
+    static const struct dc_metric owners = {.name = "test_owners",
+                                            .help = "Owners.",
+                                            .kind = DC_METRIC_GAUGE,
+                                            .labels = {"reason", "team"}};
+    dc_autobuf struct dc_buf named = DC_BUF(1 << 20);
+    struct dc_metrics *m = registry();
+
+    add(m, &level);
+    dc_series_set(dc_series_of(add(m, &owners), "Lost", "merger"), 1);
+    expect_page(m, "# HELP test_level A level.\n# TYPE test_level gauge\ntest_level 0\n");
+    dc_metrics_write_named(m, &named);
+    assert_string_equal(named.data, "# HELP test_owners Owners.\n# TYPE test_owners gauge\n"
+                                    "test_owners{reason=\"Lost\",team=\"merger\"} 1\n");
+    dc_metrics_free(m);
+}
+
+TEST(cleared_series_make_room_for_new_ones)
 {
     static const struct dc_metric ages = {.name = "test_age",
                                           .help = "An age.",
@@ -171,7 +181,6 @@ static void cleared_series_make_room_for_new_ones(void **state)
     struct dc_metrics *m = registry();
     struct dc_family *f = add(m, &ages);
 
-    (void)state;
     for (int round = 0; round < 2; round++) {
         dc_series_set(dc_series_of(f, "gone"), 1);
         dc_series_set(dc_series_of(f, "too many"), 2);
@@ -186,33 +195,13 @@ static void cleared_series_make_room_for_new_ones(void **state)
     dc_metrics_free(m);
 }
 
-static void a_family_with_an_unknown_label_is_not_on_the_open_page(void **state)
-{
-    static const struct dc_metric owners = {.name = "test_owners",
-                                            .help = "Owners.",
-                                            .kind = DC_METRIC_GAUGE,
-                                            .labels = {"reason", "team"}};
-    dc_autobuf struct dc_buf named = DC_BUF(1 << 20);
-    struct dc_metrics *m = registry();
-
-    (void)state;
-    add(m, &level);
-    dc_series_set(dc_series_of(add(m, &owners), "Lost", "merger"), 1);
-    expect_page(m, "# HELP test_level A level.\n# TYPE test_level gauge\ntest_level 0\n");
-    dc_metrics_write_named(m, &named);
-    assert_string_equal(named.data, "# HELP test_owners Owners.\n# TYPE test_owners gauge\n"
-                                    "test_owners{reason=\"Lost\",team=\"merger\"} 1\n");
-    dc_metrics_free(m);
-}
-
-static void values_are_counted_despite_failed_allocations(void **state)
+TEST(values_are_counted_despite_failed_allocations)
 {
     struct dc_metrics *m = registry(), *none = NULL;
     struct dc_family *f = add(m, &calls);
     dc_autobuf struct dc_buf out = DC_BUF(1 << 20);
     struct dc_err err = {0};
 
-    (void)state;
     dc_series_add(dc_series_of(f, "Get", "OK"), 1);
     assert_false(dc_metrics_has_overflowed(m));
     t_fault_arm(0);
@@ -251,14 +240,13 @@ static void *bump(void *arg)
     return NULL;
 }
 
-static void concurrent_updates_are_all_counted(void **state)
+TEST(concurrent_updates_are_all_counted)
 {
     struct dc_metrics *m = registry();
     struct dc_family *f[] = {add(m, &calls), add(m, &seconds)};
     pthread_t t[THREADS];
     char want[64];
 
-    (void)state;
     for (int i = 0; i < THREADS; i++)
         assert_int_equal(pthread_create(&t[i], NULL, bump, f), 0);
     for (int i = 0; i < 20; i++) {
@@ -280,7 +268,7 @@ static void concurrent_updates_are_all_counted(void **state)
 
 /* --- The process --- */
 
-static void process_metrics_are_reported(void **state)
+TEST(process_metrics_are_reported)
 {
     static const char *const names[] = {
         "process_cpu_seconds_total 0.",
@@ -296,7 +284,6 @@ static void process_metrics_are_reported(void **state)
     struct dc_process_metrics p;
     struct dc_err err = {0};
 
-    (void)state;
     assert_int_equal(dc_process_metrics_add(m, &p, &err), 0);
     dc_process_metrics_update(&p);
     dc_metrics_write(m, &out);
@@ -337,7 +324,7 @@ static int print_page(void)
     return 0;
 }
 
-static void many_series_stay_distinct(void **state)
+TEST(many_series_stay_distinct)
 {
     static const struct dc_metric what = {.name = "g",
                                           .help = "h",
@@ -350,7 +337,6 @@ static void many_series_stay_distinct(void **state)
     struct dc_family *f;
     char a[16], b[16];
 
-    (void)state;
     assert_int_equal(dc_metrics_new(&m, &err), 0);
     assert_int_equal(dc_metrics_add(m, &what, &f, &err), 0);
     for (int i = 0; i < 20000; i++) {
@@ -369,19 +355,7 @@ static void many_series_stay_distinct(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(page_shows_counters_gauges_and_histograms),
-        cmocka_unit_test(invalid_metric_definitions_are_refused),
-        cmocka_unit_test(excess_series_are_counted_as_other),
-        cmocka_unit_test(a_family_with_an_unknown_label_is_not_on_the_open_page),
-        cmocka_unit_test(cleared_series_make_room_for_new_ones),
-        cmocka_unit_test(values_are_counted_despite_failed_allocations),
-        cmocka_unit_test(concurrent_updates_are_all_counted),
-        cmocka_unit_test(process_metrics_are_reported),
-        cmocka_unit_test(many_series_stay_distinct),
-    };
-
     if (argc > 1 && strcmp(argv[1], "--page") == 0)
         return print_page();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return t_run_tests(NULL, NULL);
 }

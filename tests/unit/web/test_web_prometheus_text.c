@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_web_prometheus_text.c - names, hostile label values and exact numbers of the text format. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/num.h"
+#include "lib/test.h"
 #include "web/prometheus_text.h"
 
-static void metric_and_label_names_are_validated(void **state)
+TEST(metric_and_label_names_are_validated)
 {
     static const struct {
         const char *name;
@@ -34,7 +29,6 @@ static void metric_and_label_names_are_validated(void **state)
         {"_le", true, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         assert_int_equal(dc_text_metric_ok(cases[i].name), cases[i].metric);
         assert_int_equal(dc_text_label_ok(cases[i].name), cases[i].label);
@@ -43,7 +37,7 @@ static void metric_and_label_names_are_validated(void **state)
 
 #define NO "\xef\xbf\xbd" /* U+FFFD */
 
-static void label_values_are_sanitised(void **state)
+TEST(label_values_are_sanitised)
 {
     static const struct {
         const char *given, *want;
@@ -69,7 +63,6 @@ static void label_values_are_sanitised(void **state)
     };
     char got[DC_TEXT_VALUE_MAX + 1];
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_text_sanitize_label_value(cases[i].given, got);
         assert_string_equal(got, cases[i].want);
@@ -79,11 +72,10 @@ static void label_values_are_sanitised(void **state)
     }
 }
 
-static void long_values_are_truncated_between_characters(void **state)
+TEST(long_values_are_truncated_between_characters)
 {
     char given[1000], got[DC_TEXT_VALUE_MAX + 1];
 
-    (void)state;
     memset(given, 'x', sizeof given);
     given[sizeof given - 1] = '\0';
     dc_text_sanitize_label_value(given, got);
@@ -95,11 +87,10 @@ static void long_values_are_truncated_between_characters(void **state)
     assert_int_equal(strlen(got), 251);
 }
 
-static void special_characters_are_escaped(void **state)
+TEST(special_characters_are_escaped)
 {
     dc_autobuf struct dc_buf b = DC_BUF(100);
 
-    (void)state;
     dc_text_escape(&b, "a\\b\"c\nd", true);
     assert_string_equal(b.data, "a\\\\b\\\"c\\nd");
     dc_buf_reset(&b);
@@ -107,7 +98,7 @@ static void special_characters_are_escaped(void **state)
     assert_string_equal(b.data, "\\\\\"\\n");
 }
 
-static void numbers_are_formatted_exactly(void **state)
+TEST(numbers_are_formatted_exactly)
 {
     static const struct {
         uint64_t n;
@@ -126,23 +117,10 @@ static void numbers_are_formatted_exactly(void **state)
         {(1ull << 53) + 1, 0, "9007199254740993"},
     };
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autobuf struct dc_buf b = DC_BUF(100);
 
         dc_text_number(&b, cases[i].n, cases[i].decimals);
         assert_string_equal(b.data, cases[i].want);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(metric_and_label_names_are_validated),
-        cmocka_unit_test(label_values_are_sanitised),
-        cmocka_unit_test(long_values_are_truncated_between_characters),
-        cmocka_unit_test(special_characters_are_escaped),
-        cmocka_unit_test(numbers_are_formatted_exactly),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

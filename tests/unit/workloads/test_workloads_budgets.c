@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_workloads_budgets.c - whether an operation evicts its pods, waits, or deletes them. */
+#include "lib/test.h"
 #include "stop_scene.h"
 
 #include "workloads/budgets.h"
@@ -82,11 +83,4 @@ static const struct scene_case budgets_are_awaited_unless_they_never_allow_it[] 
     {"they overlap in another pod", SECOND "more.spec.selector.matchLabels.a=b z#a=b", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(budgets_are_awaited_unless_they_never_allow_it, BASE, judge_budgets),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(budgets_are_awaited_unless_they_never_allow_it, BASE, judge_budgets);

@@ -2,6 +2,7 @@
 /* test_workloads_checks.c - what keeps an operation from stopping its workloads. */
 #include "stop_scene.h"
 
+#include "lib/test.h"
 #include "runtime/names.h"
 #include "workloads/stop_checks.h"
 
@@ -75,6 +76,8 @@ static const struct scene_case other_pods_are_awaited_or_refused[] = {
     {"no name is truncated", MOVE LONG_NAMES("12345678") "says=x`", "wait"},
 };
 
+SCENE_TEST(other_pods_are_awaited_or_refused, BASE, check_stop);
+
 #define SIBLING                                     \
     "logs.kind=PersistentVolumeClaim logs" DELETING \
     "pod.spec.volumes.0.persistentVolumeClaim.claimName=logs "
@@ -139,6 +142,8 @@ static const struct scene_case removing_the_pods_must_do_no_harm[] = {
      STOPPING "op.status.conditions=[{'type':'WorkloadReady','status':'Unknown'}]", "proceed"},
 };
 
+SCENE_TEST(removing_the_pods_must_do_no_harm, BASE, check_stop);
+
 #define FINALIZER "data.metadata.finalizers=['example.org/x'] "
 #define VOLUME_SNAPSHOT \
     FINALIZER "vs.kind=VolumeSnapshot vs.spec.source.persistentVolumeClaimName=data "
@@ -164,6 +169,8 @@ static const struct scene_case the_swap_must_be_possible[] = {
     {"it frees too little", QUOTA SIZE("final", "4") "says='quota q'", "refuse Refused"},
     {"the copy frees the rest", QUOTA SIZE("final", "4") SIZE("copy", "1"), "proceed"},
 };
+
+SCENE_TEST(the_swap_must_be_possible, BASE RESTORE, check_stop);
 
 #define REFUSED   "refuse Unschedulable"
 #define TAINTED   "a.spec.taints=[{'key':'k','effect':'NoSchedule'}] "
@@ -209,6 +216,8 @@ static const struct scene_case every_running_pod_must_be_able_to_start[] = {
      RESTORE "op.status.workload.spec.template.spec.nodeSelector.disk=ssd", REFUSED},
 };
 
+SCENE_TEST(every_running_pod_must_be_able_to_start, BASE, check_stop);
+
 #define REQUIRED "requiredDuringSchedulingIgnoredDuringExecution"
 #define TERM     "affinity.podAntiAffinity." REQUIRED ".0."
 /* The other replica is on node c, in the zone of the destination. */
@@ -240,6 +249,8 @@ static const struct scene_case anti_affinity_follows_the_topology_key[] = {
     {"it has matchLabelKeys", TEMPLATE TERM "matchLabelKeys=['k']", "proceed"},
     {"it has mismatchLabelKeys", TEMPLATE TERM "mismatchLabelKeys=['k']", "proceed"},
 };
+
+SCENE_TEST(anti_affinity_follows_the_topology_key, BASE SPREAD, check_stop);
 
 #define FS_GROUP "pod.spec.securityContext.fsGroup=1 "
 #define CSI \
@@ -279,6 +290,8 @@ static const struct scene_case the_user_is_warned_of_what_is_not_checked[] = {
     {"a snapshot changes nothing", "op=null " SNAPSHOT FS_GROUP CSI, "proceed"},
 };
 
+SCENE_TEST(the_user_is_warned_of_what_is_not_checked, BASE MOVE TO_B, check_stop);
+
 #define QUEUED(key, time)                                                                 \
     key ".status.conditions=[{'type':'Queued','status':'True','lastTransitionTime':'" AT( \
         time) "'}] "
@@ -317,17 +330,4 @@ static const struct scene_case copies_on_one_node_take_turns[] = {
     {"a refusal ends the wait", COPYING CORDONED, REFUSED},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(other_pods_are_awaited_or_refused, BASE, check_stop),
-        SCENE_TABLE(removing_the_pods_must_do_no_harm, BASE, check_stop),
-        SCENE_TABLE(the_swap_must_be_possible, BASE RESTORE, check_stop),
-        SCENE_TABLE(every_running_pod_must_be_able_to_start, BASE, check_stop),
-        SCENE_TABLE(anti_affinity_follows_the_topology_key, BASE SPREAD, check_stop),
-        SCENE_TABLE(the_user_is_warned_of_what_is_not_checked, BASE MOVE TO_B, check_stop),
-        SCENE_TABLE(copies_on_one_node_take_turns, BASE RIVAL, check_stop),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(copies_on_one_node_take_turns, BASE RIVAL, check_stop);

@@ -2,6 +2,7 @@
 /* test_workloads_fence.c - the labels and the probes of the fence. */
 #include "stop_scene.h"
 
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 #include "workloads/fence.h"
 
@@ -93,6 +94,8 @@ static const struct scene_case a_fence_counts_once_the_api_server_enforces_it[] 
     {"a slow confirmation is in time", UP "then2=ms=90000", RAISED},
 };
 
+SCENE_TEST(a_fence_counts_once_the_api_server_enforces_it, BASE HELD LABELLED, sync_fence);
+
 static const struct scene_case pods_are_started_once_the_fence_is_down[] = {
     {"the snapshot has copied", "op.status.copy.phase=Starting then1=0", "probe0 | go"},
     {"it has failed", "op.status.phase=Failed then1=0", "probe0 | go"},
@@ -104,6 +107,8 @@ static const struct scene_case pods_are_started_once_the_fence_is_down[] = {
     {"that wait has an end too", "op" DELETING "write.workloadsnapshots=denied then1=ms=90000",
      "probe0 | go"},
 };
+
+SCENE_TEST(pods_are_started_once_the_fence_is_down, BASE HELD LABELLED, sync_fence);
 
 #define OTHER(kind, field) "t.kind=" kind " t.status." field "=true "
 
@@ -124,6 +129,8 @@ static const struct scene_case the_labels_are_removed_after_the_last_stop[] = {
      "probe0 | n=rv | wait200"},
 };
 
+SCENE_TEST(the_labels_are_removed_after_the_last_stop, BASE LABELLED, sync_fence);
+
 static void reconcile_namespace(struct scene *s)
 {
     scene_reconcile(s, &dc_fence_namespace_reconciler, "n");
@@ -136,15 +143,4 @@ static const struct scene_case no_label_outlives_its_operation[] = {
     {"there is no label", "n.metadata.labels=null", "not-selected"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_fence_counts_once_the_api_server_enforces_it, BASE HELD LABELLED,
-                    sync_fence),
-        SCENE_TABLE(pods_are_started_once_the_fence_is_down, BASE HELD LABELLED, sync_fence),
-        SCENE_TABLE(the_labels_are_removed_after_the_last_stop, BASE LABELLED, sync_fence),
-        SCENE_TABLE(no_label_outlives_its_operation, BASE LABELLED, reconcile_namespace),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(no_label_outlives_its_operation, BASE LABELLED, reconcile_namespace);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_workloads_fields.c - the patch with which Decant gives up the fields that it has set. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include "workloads/field_managers.h"
 
@@ -51,6 +52,8 @@ static const struct scene_case a_workload_loses_decants_entries[] = {
     {"it was deleted", "db=null", ""},
 };
 
+SCENE_TEST(a_workload_loses_decants_entries, BASE, release_workloads);
+
 static void release_pvc(struct scene *s)
 {
     SCENE_CALL(dc_release_fields(&s->out, DC_KUBE_PVC, scene_get(s, "db"),
@@ -67,13 +70,4 @@ static const struct scene_case a_pvc_gets_its_managers_back[] = {
     {"they are unknown", "", OF_PVC "helm decant-controller(label)"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(a_workload_loses_decants_entries, BASE, release_workloads),
-        SCENE_TABLE(a_pvc_gets_its_managers_back, BASE "db.metadata.generation=null ",
-                    release_pvc),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_pvc_gets_its_managers_back, BASE "db.metadata.generation=null ", release_pvc);

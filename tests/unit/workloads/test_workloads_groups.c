@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_workloads_groups.c - which PVCs stop together, and in which order. */
+#include "lib/test.h"
 #include "stop_scene.h"
 
 #include "workloads/groups.h"
@@ -55,6 +56,8 @@ static const struct scene_case pvcs_are_grouped_by_their_pods[] = {
      "- - - -"},
 };
 
+SCENE_TEST(pvcs_are_grouped_by_their_pods, BASE, assign_groups);
+
 static void walk_groups(struct scene *s)
 {
     static const char letters[] = {
@@ -77,12 +80,4 @@ static const struct scene_case each_group_has_one_turn[] = {
      "cd"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(pvcs_are_grouped_by_their_pods, BASE, assign_groups),
-        SCENE_TABLE(each_group_has_one_turn, BASE, walk_groups),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(each_group_has_one_turn, BASE, walk_groups);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/test.h"
 #include "runtime/frame/cached_pod.h"
 #include "workloads/readiness.h"
 
@@ -123,6 +124,8 @@ static const struct scene_case pods_must_stay_ready[] = {
     {"the result is final", CRASHES "op.status.conditions.0.status=True", ""},
 };
 
+SCENE_TEST(pods_must_stay_ready, STARTED, follow_workload);
+
 static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
     {"a slow start", WAITING("pod", "ContainerCreating") "now=99999", "300000 ms"},
     {"the clock was set back", "pod.status=null now=1", "2000 ms"},
@@ -175,6 +178,8 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
      "5000 ms"},
 };
 
+SCENE_TEST(only_a_lasting_problem_is_a_failure, STARTED, follow_workload);
+
 static void check_dependencies(struct scene *s)
 {
     struct dc_view *v = s->view;
@@ -191,14 +196,4 @@ static const struct scene_case a_change_of_a_pod_is_noticed_before_the_next_poll
     {"after a long failure", CRASHES FAILED "now=99999", "300000 ms watches"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(pods_must_stay_ready, STARTED, follow_workload),
-        SCENE_TABLE(a_change_of_a_pod_is_noticed_before_the_next_poll, STARTED,
-                    check_dependencies),
-        SCENE_TABLE(only_a_lasting_problem_is_a_failure, STARTED, follow_workload),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_change_of_a_pod_is_noticed_before_the_next_poll, STARTED, check_dependencies);

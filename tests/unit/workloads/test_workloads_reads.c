@@ -3,6 +3,7 @@
 #include "stop_scene.h"
 
 #include "kube/list_item_reader.h"
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 
 #define KIND(kind) RECORD "kind=" kind " "
@@ -34,6 +35,8 @@ static const struct scene_case only_what_a_decision_needs_is_read[] = {
      RESTORE "op.spec.target.kind=Deployment op.spec.targetReadinessPolicy=FailImmediate",
      "get:db list:Pod"},
 };
+
+SCENE_TEST(only_what_a_decision_needs_is_read, SNAPSHOT, list_requests);
 
 static void add_objects(struct scene *s, const char *label, const json_t *objects)
 {
@@ -92,6 +95,8 @@ static const struct scene_case an_error_is_not_taken_for_an_absent_object[] = {
      "workloads: StatefulSet related: PodDisruptionBudget"},
 };
 
+SCENE_TEST(an_error_is_not_taken_for_an_absent_object, SNAPSHOT ALL_KINDS, take_responses);
+
 static void apply_reader(struct scene *s)
 {
     const json_t *object = json_object_get(s->objects, "item");
@@ -120,14 +125,4 @@ static const struct scene_case irrelevant_objects_are_not_kept[] = {
     {"a Job's pod", OWNER("batch/v1"), ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_what_a_decision_needs_is_read, SNAPSHOT, list_requests),
-        SCENE_TABLE(an_error_is_not_taken_for_an_absent_object, SNAPSHOT ALL_KINDS,
-                    take_responses),
-        SCENE_TABLE(irrelevant_objects_are_not_kept, SNAPSHOT, apply_reader),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(irrelevant_objects_are_not_kept, SNAPSHOT, apply_reader);

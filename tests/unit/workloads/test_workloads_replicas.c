@@ -2,6 +2,7 @@
 /* test_workloads_replicas.c - whether the pods would come back as they were. */
 #include "stop_scene.h"
 
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 #include "workloads/replica_checks.h"
 
@@ -60,6 +61,8 @@ static const struct scene_case no_pod_gets_another_revision[] = {
     {"only a StatefulSet has revisions", ON_DELETE "db.kind=DaemonSet", "proceed"},
 };
 
+SCENE_TEST(no_pod_gets_another_revision, BASE, check_replicas);
+
 static const struct scene_case no_ready_pod_stays_down_behind_another[] = {
     {"its predecessor crashes", CRASHES("db-0") "says='db-0 is not Ready'", CHANGES},
     {"it is starting", "db-0" UNREADY "says='pod db-0 to be Ready'", "wait"},
@@ -77,6 +80,8 @@ static const struct scene_case no_ready_pod_stays_down_behind_another[] = {
     {"the operation has removed the predecessor", STOPPING "db-0=null", "proceed"},
     {"it begins to crash under the fence", STOPPING CRASHES("db-0"), CHANGES},
 };
+
+SCENE_TEST(no_ready_pod_stays_down_behind_another, BASE, check_replicas);
 
 static const struct scene_case replicas_that_take_turns_are_not_down_together[] = {
     {"all are Ready", ROLLING TWO_GROUPS, "proceed"},
@@ -101,6 +106,8 @@ static const struct scene_case replicas_that_take_turns_are_not_down_together[] 
     {"no Ready pod stops in any group", ROLLING TWO_GROUPS CRASHES("db-1") CRASHES("db-2"),
      "proceed"},
 };
+
+SCENE_TEST(replicas_that_take_turns_are_not_down_together, BASE PARALLEL, check_replicas);
 
 static void check_returned_pods(struct scene *s)
 {
@@ -127,6 +134,8 @@ static const struct scene_case the_next_group_waits_for_the_previous_one[] = {
     {"its stop is being repeated", "db-1" REVISION "v2 op.status.copy.group=0", "proceed"},
 };
 
+SCENE_TEST(the_next_group_waits_for_the_previous_one, BASE SECOND_GROUP, check_returned_pods);
+
 static void check_template(struct scene *s)
 {
     const struct dc_stop stop = make_stop(s);
@@ -148,17 +157,4 @@ static const struct scene_case a_rollout_leaves_pods_of_another_template[] = {
     {"a label of the template", "db-0#pod-template-hash=h", ""},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(no_pod_gets_another_revision, BASE, check_replicas),
-        SCENE_TABLE(no_ready_pod_stays_down_behind_another, BASE, check_replicas),
-        SCENE_TABLE(replicas_that_take_turns_are_not_down_together, BASE PARALLEL,
-                    check_replicas),
-        SCENE_TABLE(the_next_group_waits_for_the_previous_one, BASE SECOND_GROUP,
-                    check_returned_pods),
-        SCENE_TABLE(a_rollout_leaves_pods_of_another_template, BASE, check_template),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_rollout_leaves_pods_of_another_template, BASE, check_template);

@@ -2,6 +2,7 @@
 /* test_workloads_stop.c - what a stop records in both status formats, and what it changes. */
 #include "stop_scene.h"
 
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 #include "workloads/paused_copy.h"
 #include "workloads/run_state.h"
@@ -106,6 +107,9 @@ static const struct scene_case only_the_pods_of_the_pvcs_are_removed[] = {
      "runs"},
 };
 
+SCENE_TEST(only_the_pods_of_the_pvcs_are_removed, SNAPSHOT STOPPING "db" MARKED,
+           observe_and_stop);
+
 #define RUNNING_VM VM LAUNCHER "db.spec.runStrategy=Always " RECORD "kind=VirtualMachine "
 
 static const struct scene_case only_vms_and_restored_templates_are_scaled[] = {
@@ -141,6 +145,9 @@ static const struct scene_case only_vms_and_restored_templates_are_scaled[] = {
     {"several workloads", TWO_WORKLOADS, DUE "StatefulSet=0 Deployment=0"},
 };
 
+SCENE_TEST(only_vms_and_restored_templates_are_scaled, SNAPSHOT STOPPING "db" MARKED,
+           observe_and_stop);
+
 static void start_workloads(struct scene *s)
 {
     const struct dc_stop stop = make_stop(s);
@@ -168,6 +175,8 @@ static const struct scene_case starting_reverts_every_change[] = {
     {"the target of a restore", RESTORE STOPPED "op.status.replicas=1", "StatefulSet=1"},
     {"several workloads", TWO_WORKLOADS, "Deployment=3"},
 };
+
+SCENE_TEST(starting_reverts_every_change, SNAPSHOT STOPPING, start_workloads);
 
 static void add_conditions(struct scene *s)
 {
@@ -237,6 +246,8 @@ static const struct scene_case the_pods_that_were_ready_are_followed[] = {
      "ready=1 replicas=1" FOLLOWED},
 };
 
+SCENE_TEST(the_pods_that_were_ready_are_followed, SNAPSHOT RESTORE, begin_and_end);
+
 static void record_changes(struct scene *s)
 {
     static const char *const fields[] = {"replicas", "whenScaled", NULL};
@@ -251,6 +262,8 @@ static const struct scene_case the_first_scale_is_the_one_to_restore[] = {
     {"the template changes during the stop", "restoresTemplate=true", "replicas=1"},
     {"somebody has scaled it up", "op.status.replicas=3 " DELETES, "whenScaled=Delete"},
 };
+
+SCENE_TEST(the_first_scale_is_the_one_to_restore, SNAPSHOT RESTORE STOPPING, record_changes);
 
 static void set_queued(struct scene *s)
 {
@@ -269,6 +282,8 @@ static const struct scene_case the_queue_is_a_condition[] = {
     {"it keeps its place", QUEUED "queued=true", "Queued=True@then"},
     {"it leaves", LOW_MEMORY QUEUED, "Queued=False@" AT("00:00:01.500000")},
 };
+
+SCENE_TEST(the_queue_is_a_condition, SNAPSHOT, set_queued);
 
 static void record_users(struct scene *s)
 {
@@ -329,6 +344,9 @@ static const struct scene_case the_users_of_the_pvcs_and_their_nodes_are_recorde
      "copy.nodes=[{name:a}] lost"},
 };
 
+SCENE_TEST(the_users_of_the_pvcs_and_their_nodes_are_recorded, SNAPSHOT "op.status.copy={} ",
+           record_users);
+
 static void resume_copy(struct scene *s)
 {
     dc_copy_resume(scene_get(s, "copy"), &s->out);
@@ -339,22 +357,4 @@ static const struct scene_case a_copy_is_resumed_through_its_pvc[] = {
     {"a paused copy", "copy.kind=PersistentVolumeClaim", "patch:copy"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(only_the_pods_of_the_pvcs_are_removed, SNAPSHOT STOPPING "db" MARKED,
-                    observe_and_stop),
-        SCENE_TABLE(only_vms_and_restored_templates_are_scaled, SNAPSHOT STOPPING "db" MARKED,
-                    observe_and_stop),
-        SCENE_TABLE(starting_reverts_every_change, SNAPSHOT STOPPING, start_workloads),
-        SCENE_TABLE(the_first_scale_is_the_one_to_restore, SNAPSHOT RESTORE STOPPING,
-                    record_changes),
-        SCENE_TABLE(the_pods_that_were_ready_are_followed, SNAPSHOT RESTORE, begin_and_end),
-        SCENE_TABLE(the_queue_is_a_condition, SNAPSHOT, set_queued),
-        SCENE_TABLE(the_users_of_the_pvcs_and_their_nodes_are_recorded,
-                    SNAPSHOT "op.status.copy={} ", record_users),
-        SCENE_TABLE(a_copy_is_resumed_through_its_pvc, "", resume_copy),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_copy_is_resumed_through_its_pvc, "", resume_copy);

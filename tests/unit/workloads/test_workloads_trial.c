@@ -2,6 +2,7 @@
 /* test_workloads_trial.c - the dry run of the pods that are to come back. */
 #include "stop_scene.h"
 
+#include "lib/test.h"
 #include "runtime/stop_names.h"
 #include "workloads/restart_trial.h"
 
@@ -87,6 +88,8 @@ static const struct scene_case one_pod_of_each_template_is_tried[] = {
      SPEC "={'imagePullSecrets':[{'name':'pull'}],'serviceAccountName':'sa'}", "pod<db"},
 };
 
+SCENE_TEST(one_pod_of_each_template_is_tried, BASE, list_requests);
+
 /* Two reconciles with the plan to stop, and a third for the next group. */
 static void run_trial(struct scene *s)
 {
@@ -135,13 +138,5 @@ static const struct scene_case only_a_lasting_rejection_is_a_refusal[] = {
     {"the lists are malformed", QUOTA("a", "b"), "proceed"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(one_pod_of_each_template_is_tried, BASE, list_requests),
-        SCENE_TABLE(only_a_lasting_rejection_is_a_refusal,
-                    BASE NEEDS "key.kind=Secret conf.kind=ConfigMap ", run_trial),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(only_a_lasting_rejection_is_a_refusal,
+           BASE NEEDS "key.kind=Secret conf.kind=ConfigMap ", run_trial);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_workloads_vm_checks.c - which states of a VM keep an operation from stopping it. */
 #include "lib/scene.h"
+#include "lib/test.h"
 
 #include <string.h>
 
@@ -76,6 +77,8 @@ static const struct scene_case state_that_only_the_vmi_has_is_kept[] = {
     {"Manual, and off", OFF "vm.spec.runStrategy=Manual", "proceed"},
 };
 
+SCENE_TEST(state_that_only_the_vmi_has_is_kept, RUNNING SNAPSHOT, check_vms);
+
 #define MIGRATING "vmi.status.migrationState={} "
 #define BACKUP    "vmi.status.changedBlockTracking.backupStatus="
 #define DUMP      "vm.status.memoryDumpRequest.phase="
@@ -110,6 +113,8 @@ static const struct scene_case the_work_of_kubevirt_is_awaited[] = {
     {"a request that cannot start the VM", RESTORE RERUN REQUEST "vmi=null", "proceed"},
 };
 
+SCENE_TEST(the_work_of_kubevirt_is_awaited, RUNNING SNAPSHOT, check_vms);
+
 #define WANTED(claim)                                                                    \
     RESTORE "op.status.workload.spec={'updateVolumesStrategy':'Migration','template':{'" \
             "spec':{'volumes':[" DISK("root", claim) "]}}} "
@@ -125,6 +130,8 @@ static const struct scene_case a_restore_must_end_the_need_for_recovery[] = {
     {"a move", MOVE, "refuse CannotMove"},
 };
 
+SCENE_TEST(a_restore_must_end_the_need_for_recovery, RUNNING SNAPSHOT INTERRUPTED, check_vms);
+
 #define STATE(key) key ".kind=PersistentVolumeClaim " key "#persistent-state-for=vm "
 #define RECORDED                                                                        \
     "op.status.volumes=[{'claimName':'tpm','claim':{'metadata':{'labels':{'persistent-" \
@@ -138,6 +145,8 @@ static const struct scene_case a_snapshot_follows_the_state_pvc[] = {
     {"it was only deleted", RECORDED STATE("tpm") "tpm" DELETING, "proceed"},
     {"the snapshot excludes it", STATE("new"), "proceed"},
 };
+
+SCENE_TEST(a_snapshot_follows_the_state_pvc, RUNNING SNAPSHOT, check_vms);
 
 static void exclude_disks(struct scene *s)
 {
@@ -156,6 +165,8 @@ static const struct scene_case a_snapshot_reports_the_disks_that_it_lacks[] = {
     {"the template has it under another name", "vmi.spec.volumes=[" DISK("x", "logs") "]", ""},
 };
 
+SCENE_TEST(a_snapshot_reports_the_disks_that_it_lacks, RUNNING, exclude_disks);
+
 static void apply_instance(struct scene *s)
 {
     dc_vm_apply_instance(scene_get(s, "vm"),
@@ -172,6 +183,8 @@ static const struct scene_case a_vm_with_a_finished_vmi_is_off[] = {
     {"another VM has powered off", RERUN OFF "vmi.metadata.name=other", "created runs"},
     {"another kind", OFF "vm.kind=Deployment", "created"},
 };
+
+SCENE_TEST(a_vm_with_a_finished_vmi_is_off, RUNNING, apply_instance);
 
 static void judge_pod(struct scene *s)
 {
@@ -194,6 +207,8 @@ static const struct scene_case only_the_last_launcher_pod_counts[] = {
     {"it has not finished", LAUNCHER("b", "2021") "a.status.phase=Running", ""},
     {"it is not a launcher pod", LAUNCHER("b", "2021") "a.metadata.annotations=null", ""},
 };
+
+SCENE_TEST(only_the_last_launcher_pod_counts, LAUNCHER("a", "2020"), judge_pod);
 
 static void revert_migration(struct scene *s)
 {
@@ -236,20 +251,4 @@ static const struct scene_case a_reverted_vm_references_the_sources[] = {
      "data"},
 };
 
-int main(void)
-{
-    static const struct scene_table tables[] = {
-        SCENE_TABLE(state_that_only_the_vmi_has_is_kept, RUNNING SNAPSHOT, check_vms),
-        SCENE_TABLE(the_work_of_kubevirt_is_awaited, RUNNING SNAPSHOT, check_vms),
-        SCENE_TABLE(a_restore_must_end_the_need_for_recovery, RUNNING SNAPSHOT INTERRUPTED,
-                    check_vms),
-        SCENE_TABLE(a_snapshot_follows_the_state_pvc, RUNNING SNAPSHOT, check_vms),
-        SCENE_TABLE(a_snapshot_reports_the_disks_that_it_lacks, RUNNING, exclude_disks),
-        SCENE_TABLE(a_vm_with_a_finished_vmi_is_off, RUNNING, apply_instance),
-        SCENE_TABLE(only_the_last_launcher_pod_counts, LAUNCHER("a", "2020"), judge_pod),
-        SCENE_TABLE(a_reverted_vm_references_the_sources, RUNNING INTERRUPTED,
-                    revert_migration),
-    };
-
-    return scene_run_tables(tables, DC_LEN(tables));
-}
+SCENE_TEST(a_reverted_vm_references_the_sources, RUNNING INTERRUPTED, revert_migration);

@@ -3,15 +3,9 @@
  * unit/wrapper/test_disk_in_archive.c - the disk in a tar or zip is the same by range, as a
  * stream, and in fragments of any size.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/num.h"
 #include "decode/decode.h"
@@ -19,6 +13,7 @@
 #include "lib/puller.h"
 #include "lib/stages.h"
 #include "lib/tar.h"
+#include "lib/test.h"
 #include "source/source.h"
 #include "wrapper/disk_in_archive.h"
 
@@ -239,22 +234,20 @@ static void in_every_way(struct t_tar t, const char *format, bool stream)
     free(t.data);
 }
 
-static void disk_is_read_from_plain_and_sparse_tars(void **state)
+TEST(disk_is_read_from_plain_and_sparse_tars)
 {
-    (void)state;
     in_every_way(tar_plain(), "tar", true);
     in_every_way(tar_sparse(), "tar", true);
 }
 
-static void disk_is_read_from_every_kind_of_zip(void **state)
+TEST(disk_is_read_from_every_kind_of_zip)
 {
-    (void)state;
     in_every_way(zip_of(0, true), "zip", true);
     in_every_way(zip_of(93, true), "zip", true);
     in_every_way(zip_of(0, false), "zip", true);
 }
 
-static void any_range_of_the_disk_can_be_read(void **state)
+TEST(any_range_of_the_disk_can_be_read)
 {
     static const uint64_t places[][2] = {{0, 10},
                                          {HOLE - 5, 10},
@@ -265,7 +258,6 @@ static void any_range_of_the_disk_can_be_read(void **state)
                                          {3 * HOLE + 77, UINT64_MAX}};
     struct t_tar made[] = {tar_plain(), tar_sparse()};
 
-    (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(places); i++) {
         const uint64_t *place = places[i / 2];
         const struct way way = {.ranges = true};
@@ -316,13 +308,12 @@ static struct dc_err fails(const struct t_tar *t, const char *format, bool range
     return err;
 }
 
-static void ambiguous_or_unreadable_archives_are_refused(void **state)
+TEST(ambiguous_or_unreadable_archives_are_refused)
 {
     struct t_tar two = {0}, plain = tar_plain(), unsized = zip_of(0, false),
                  zip = zip_of(0, true);
     struct dc_err err;
 
-    (void)state;
     add_big(&two, "a.img");
     add_big(&two, "b.img");
     t_tar_end(&two);
@@ -355,11 +346,5 @@ static void ambiguous_or_unreadable_archives_are_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_is_read_from_plain_and_sparse_tars),
-        cmocka_unit_test(disk_is_read_from_every_kind_of_zip),
-        cmocka_unit_test(any_range_of_the_disk_can_be_read),
-        cmocka_unit_test(ambiguous_or_unreadable_archives_are_refused),
-    };
-    return cmocka_run_group_tests(tests, disk_make, NULL);
+    return t_run_tests(disk_make, NULL);
 }

@@ -3,23 +3,18 @@
  * unit/wrapper/test_wrapper_disk_selection.c - which file of an archive is the disk, and the
  * error if none is.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/err.h"
 #include "base/num.h"
+#include "lib/test.h"
 #include "registry/disk_name.h"
 #include "wrapper/disk_selection.h"
 
 #define LONG "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn/"
 
-static void disk_is_chosen_by_name_or_the_refusal_explained(void **state)
+TEST(disk_is_chosen_by_name_or_the_refusal_explained)
 {
     static const struct {
         const char *files, *wanted, *disk; /* disk NULL: refused */
@@ -46,7 +41,6 @@ static void disk_is_chosen_by_name_or_the_refusal_explained(void **state)
         {"", NULL, NULL, {"no file"}},
     };
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         struct disk_selection c = {.wanted = rows[r].wanted};
         char files[200], disk[100] = "", *at = files, *name;
@@ -74,7 +68,7 @@ static void disk_is_chosen_by_name_or_the_refusal_explained(void **state)
     }
 }
 
-static void vmdk_descriptor_is_preferred_to_its_extents(void **state)
+TEST(vmdk_descriptor_is_preferred_to_its_extents)
 {
     static const struct {
         const char *files, *disk, *says; /* a name that begins with L is of a large file */
@@ -93,7 +87,6 @@ static void vmdk_descriptor_is_preferred_to_its_extents(void **state)
         {"L.vmdk L-flat.vmdk", NULL, "several disks"},
     };
 
-    (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
         struct disk_selection c = {.extent_mode = CHOICE_LISTED};
         char files[200], *at = files, *name;
@@ -111,7 +104,7 @@ static void vmdk_descriptor_is_preferred_to_its_extents(void **state)
     }
 }
 
-static void parts_of_split_files_are_recognised_by_name(void **state)
+TEST(parts_of_split_files_are_recognised_by_name)
 {
     static const char *const pieces[] = {"a-s002.vmdk",     "a/b-f001.VMDK.gz",
                                          "a.img.001",       "a.qcow2.xz.07",
@@ -124,7 +117,6 @@ static void parts_of_split_files_are_recognised_by_name(void **state)
                                          "00000001",       ".001",           ""};
     struct dc_disk_piece piece;
 
-    (void)state;
     for (size_t i = 0; i < DC_LEN(pieces); i++) {
         if (!dc_name_is_split_piece(pieces[i], &piece))
             fail_msg("%s", pieces[i]);
@@ -141,14 +133,13 @@ static void parts_of_split_files_are_recognised_by_name(void **state)
  * A root file system is refused before it is fully read, and the error does not list all its
  * files.
  */
-static void many_files_are_no_disk(void **state)
+TEST(many_files_are_no_disk)
 {
     struct disk_selection c = {0};
     struct dc_err err = {0};
     unsigned n = 0;
     bool is = false;
 
-    (void)state;
     for (char name[32]; err.kind == DC_OK && n < 100000; n++) {
         (void)snprintf(name, sizeof name, "usr/share/file%u", n);
         (void)disk_selection_add_file(&c, name, 0, &is, &err);
@@ -156,15 +147,4 @@ static void many_files_are_no_disk(void **state)
     assert_in_range(n, 100, 1000);
     assert_non_null(strstr(err.msg, "usr/share/file1 and others"));
     assert_int_equal(dc_err_problem(&err), DC_PROBLEM_ARCHIVE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_is_chosen_by_name_or_the_refusal_explained),
-        cmocka_unit_test(vmdk_descriptor_is_preferred_to_its_extents),
-        cmocka_unit_test(parts_of_split_files_are_recognised_by_name),
-        cmocka_unit_test(many_files_are_no_disk),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
