@@ -4,7 +4,7 @@
  *
  * All objects of a backup get the same retention date, counted from the creation of its
  * VolumeExport, so retries on any agent agree. Agents also extend the locks of earlier objects
- * that the backup depends on (driver/export/push/object_lock.h). A schedule renews the locks of
+ * that the backup depends on (driver/backup/push/object_lock.h). A schedule renews the locks of
  * the backups that it keeps (lock_renewal.h).
  */
 #pragma once
