@@ -479,7 +479,7 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
 
 /*
  * If the index cannot be read, gets the dependencies from the ETag list stored next to it (see
- * push/base_backup.h).
+ * push/incremental/base_backup.h).
  */
 static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *volume,
                       struct dc_err *err)

@@ -12,10 +12,10 @@
  *   OBJECT OFFSET LENGTH SHA256 [CONTENT]    one per block; objects are numbered from 0
  *   end SHA256                     checksum of all preceding lines
  *
- * CONTENT is a checksum of the uncompressed block (see push/block_checksum.h), used to detect
- * changes. Version 2 has neither CONTENT nor a block size. Version 1 has no checksum after
- * "end" either. It is accepted if its lines are consistent with the order in which blocks are
- * written.
+ * CONTENT is a checksum of the uncompressed block (see push/incremental/block_checksum.h), used
+ * to detect changes. Version 2 has neither CONTENT nor a block size. Version 1 has no checksum
+ * after "end" either. It is accepted if its lines are consistent with the order in which blocks
+ * are written.
  *
  * An encrypted index is this text in an age file. Its objects are age files too, and each
  * object line is followed by:

@@ -9,10 +9,10 @@
 #pragma once
 
 #include "net/connection_tuner.h"
-#include "push/base_backup.h"
-#include "push/changed_blocks.h"
 #include "push/disk_file.h"
 #include "push/encrypted_stream.h"
+#include "push/incremental/base_backup.h"
+#include "push/incremental/changed_blocks.h"
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/resumable_upload.h"

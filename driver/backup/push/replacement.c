@@ -14,7 +14,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "decant/logging.h"
-#include "push/base_backup.h"
+#include "push/incremental/base_backup.h"
 #include "push/owner_marker.h"
 #include "push/pending_record.h"
 #include "push/resumable_upload.h"

@@ -5,7 +5,7 @@
 #include "base/num.h"
 #include "chain/index.h"
 #include "lib/test.h"
-#include "push/block_layout.h"
+#include "push/incremental/block_layout.h"
 
 #define PIECES(bytes) ((bytes) / DC_PACKING_PIECE)
 #define TIB           (1024 * DC_GIB)

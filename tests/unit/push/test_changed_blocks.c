@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "lib/test.h"
-#include "push/changed_blocks.h"
+#include "push/incremental/changed_blocks.h"
 
 #define PIECE DC_PACKING_PIECE
 enum { PIECES = 21, DAYS = 4, PART_BYTES = 3000, PARTS_MAX = 100 };

@@ -22,7 +22,7 @@
 #include "lib/memory_store.h"
 #include "lib/test.h"
 #include "lib/tool.h"
-#include "push/base_backup.h"
+#include "push/incremental/base_backup.h"
 #include "push/push.h"
 
 #define KEY       "AGE-SECRET-KEY-1LKK3PLDV888RVC8YF8S5VAM33YS4J4G76XMHW5VPYNCCNLCLKWHSHY7WWC"

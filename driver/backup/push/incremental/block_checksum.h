@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/block_checksum.h - computes the checksums that a chain index records for a block.
+ * push/incremental/block_checksum.h - computes the checksums that a chain index records for a
+ * block.
  *
  * The content checksum identifies a block before it is compressed. It is the SHA-256 of a keyed
  * checksum of each piece, each followed by the format's name. A secret key is what keeps a

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/block_layout.c - divides a disk's pieces into the blocks of a backup chain. */
-#include "push/block_layout.h"
+/*
+ * push/incremental/block_layout.c - divides a disk's pieces into the blocks of a backup chain.
+ */
+#include "push/incremental/block_layout.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/base_backup.h - loads and verifies the base backup that an incremental push continues.
+ * push/incremental/base_backup.h - loads and verifies the base backup that an incremental push
+ * continues.
  */
 #pragma once
 #include "chain/index.h"

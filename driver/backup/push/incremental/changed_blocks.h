@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/changed_blocks.h - streams the compressed blocks of a disk that a backup chain does not
- * have yet.
+ * push/incremental/changed_blocks.h - streams the compressed blocks of a disk that a backup
+ * chain does not have yet.
  *
  * A block is unchanged if the base index has its checksum at any position. The index is rebuilt
  * along the way, and finally describes this disk.
@@ -11,9 +11,9 @@
  */
 #pragma once
 #include "chain/block_set.h"
-#include "push/block_checksum.h"
-#include "push/block_layout.h"
 #include "push/disk_file.h"
+#include "push/incremental/block_checksum.h"
+#include "push/incremental/block_layout.h"
 #include "push/table_recorder.h"
 
 struct dc_changed_blocks {

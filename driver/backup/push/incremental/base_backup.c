@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/base_backup.c - loads and verifies the base backup that an incremental push continues.
+ * push/incremental/base_backup.c - loads and verifies the base backup that an incremental push
+ * continues.
  */
-#include "push/base_backup.h"
+#include "push/incremental/base_backup.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/block_checksum.c - computes the checksums that a chain index records for a block. */
-#include "push/block_checksum.h"
+/*
+ * push/incremental/block_checksum.c - computes the checksums that a chain index records for a
+ * block.
+ */
+#include "push/incremental/block_checksum.h"
 
 #include <stdlib.h>
 #include <string.h>

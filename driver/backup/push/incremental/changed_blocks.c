@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/changed_blocks.c - streams the blocks of a disk that a backup chain does not have yet.
+ * push/incremental/changed_blocks.c - streams the blocks of a disk that a backup chain does not
+ * have yet.
  */
-#include "push/changed_blocks.h"
+#include "push/incremental/changed_blocks.h"
 
 #include "age/primitives.h"
 #include "base/num.h"

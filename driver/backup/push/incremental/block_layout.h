@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/block_layout.h - divides a disk's pieces into the blocks of a backup chain.
+ * push/incremental/block_layout.h - divides a disk's pieces into the blocks of a backup chain.
  *
  * Small blocks make incremental backups small, but each costs a line in every index, which has
  * room for DC_CHAIN_BLOCKS_MAX. So the block size depends on how much data the disk contains,
