@@ -19,7 +19,7 @@
 #include "chain/index.h"
 #include "chain/lineage.h"
 #include "lib/memory_store.h"
-#include "push/standalone.h"
+#include "push/ownership/standalone.h"
 #include "push/write_and_verify.h"
 #include "sim/exports_catalogue.h"
 #include "sim/neighbours/bucket_objects.h"

@@ -16,7 +16,7 @@
 #include "age/keys.h"
 #include "base/text/json.h"
 #include "catalogue/restore_test_result.h"
-#include "push/directory_ownership.h"
+#include "push/ownership/directory_ownership.h"
 #include "push/store_directory.h"
 
 enum dc_backup_state {

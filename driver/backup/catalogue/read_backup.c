@@ -22,8 +22,8 @@
 #include "chain/lineage.h"
 #include "chain/losses.h"
 #include "chain/manifests_header.h"
+#include "push/ownership/standalone.h"
 #include "push/pending_record.h"
-#include "push/standalone.h"
 #include "store/directory/directory.h"
 
 /*

@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "chain/backup_names.h"
-#include "push/owner_marker.h"
+#include "push/ownership/owner_marker.h"
 #include "push/write_and_verify.h"
 
 #define FIRST_LINE "decant-drill 1\n"

@@ -19,7 +19,7 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "push/bucket_push.h"
-#include "push/object_lock.h"
+#include "push/ownership/object_lock.h"
 #include "push/part_size.h"
 #include "push/read_back.h"
 #include "store/directory/directory.h"

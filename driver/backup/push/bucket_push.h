@@ -13,10 +13,10 @@
 #include "push/encrypted_stream.h"
 #include "push/incremental/base_backup.h"
 #include "push/incremental/changed_blocks.h"
+#include "push/ownership/standalone.h"
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/resumable_upload.h"
-#include "push/standalone.h"
 #include "push/store_directory.h"
 
 /* The default for `memory_bytes`. */

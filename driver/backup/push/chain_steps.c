@@ -8,7 +8,7 @@
 #include "chain/index.h"
 #include "decant/cleanup.h"
 #include "push/bucket_push.h"
-#include "push/object_lock.h"
+#include "push/ownership/object_lock.h"
 #include "push/pending_record.h"
 #include "push/table_upload.h"
 #include "push/write_and_verify.h"

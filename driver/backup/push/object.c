@@ -9,7 +9,7 @@
 #include "age/age.h"
 #include "age/header.h"
 #include "base/num.h"
-#include "push/object_lock.h"
+#include "push/ownership/object_lock.h"
 #include "push/store_directory.h"
 #include "push/write_and_verify.h"
 

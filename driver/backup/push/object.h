@@ -4,7 +4,7 @@
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/err.h"
-#include "push/directory_ownership.h"
+#include "push/ownership/directory_ownership.h"
 #include "store/object.h"
 #include "store/store.h"
 
@@ -32,7 +32,7 @@ int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_e
 
 /*
  * For these functions, the object is the directory's ownership marker. See
- * push/directory_ownership.h.
+ * push/ownership/directory_ownership.h.
  */
 int dc_push_reserve_directory(const struct dc_push_object *o,
                               const struct dc_reservation *wanted,

@@ -73,7 +73,8 @@ struct dc_push_spec {
      * a full backup.
      */
     const char *changes_since;
-    bool is_standalone; /* No VolumeExport has reserved the directory. See push/standalone.h. */
+    /* No VolumeExport has reserved the directory. See push/ownership/standalone.h. */
+    bool is_standalone;
     /*
      * With `is_standalone`, identifies the disk or directory that is pushed. See
      * dc_standalone_identify_source().

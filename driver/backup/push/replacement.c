@@ -15,7 +15,7 @@
 #include "decant/log.h"
 #include "decant/logging.h"
 #include "push/incremental/base_backup.h"
-#include "push/owner_marker.h"
+#include "push/ownership/owner_marker.h"
 #include "push/pending_record.h"
 #include "push/resumable_upload.h"
 

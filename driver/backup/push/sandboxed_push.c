@@ -17,7 +17,7 @@
 #include "export/call_socket.h"
 #include "export/exported_file.h"
 #include "location/source_kinds.h"
-#include "push/standalone.h"
+#include "push/ownership/standalone.h"
 #include "registry/reference.h"
 #include "store/object.h"
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "push/object_lock.h"
+#include "push/ownership/object_lock.h"
 #include "push/read_back.h"
 #include "store/store.h"
 

@@ -24,8 +24,8 @@
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "kube/yaml_parse.h"
+#include "push/ownership/standalone.h"
 #include "push/pending_record.h"
-#include "push/standalone.h"
 #include "recovery/volumes.h"
 #include "store/directory/directory.h"
 

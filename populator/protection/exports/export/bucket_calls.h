@@ -8,7 +8,8 @@
  *
  * A backup's prefix belongs permanently to the VolumeExport that first writes an owner marker
  * there; for a scheduled backup, that is the parent export. Only this marker protects against
- * overwriting. The agents manage markers: see driver/backup/push/directory_ownership.h.
+ * overwriting. The agents manage markers: see
+ * driver/backup/push/ownership/directory_ownership.h.
  */
 #pragma once
 #include "base/text/buf.h"

@@ -4,8 +4,8 @@
  *
  * All objects of a backup get the same retention date, counted from the creation of its
  * VolumeExport, so retries on any agent agree. Agents also extend the locks of earlier objects
- * that the backup depends on (driver/backup/push/object_lock.h). A schedule renews the locks of
- * the backups that it keeps (lock_renewal.h).
+ * that the backup depends on (driver/backup/push/ownership/object_lock.h). A schedule renews
+ * the locks of the backups that it keeps (lock_renewal.h).
  */
 #pragma once
 #include "exports/controller.h"

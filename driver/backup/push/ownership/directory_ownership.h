@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/directory_ownership.h - gives each backup directory a single owner, who alone writes and
- * deletes there. A marker object names the owner (see push/owner_marker.h).
+ * push/ownership/directory_ownership.h - gives each backup directory a single owner, who alone
+ * writes and deletes there. A marker object names the owner (see
+ * push/ownership/owner_marker.h).
  *
  * To reserve a directory, a writer creates the intent object MARKER_ID, lists the directory to
  * check for a marker or another intent, creates the marker, and deletes its intent.
@@ -20,7 +21,7 @@
 
 #include "decant/err.h"
 
-#include "push/owner_marker.h"
+#include "push/ownership/owner_marker.h"
 
 /* A request to reserve a directory. Strings are borrowed, and not NULL unless noted. */
 struct dc_reservation {
@@ -89,7 +90,7 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
 /*
  * Deletes the objects in the order that the marker lists them, and then the marker. Succeeds
  * only once the store stops listing them. In a versioned bucket, their versions are deleted too
- * (see push/owned_versions.h). For an unlocked directory, that step is skipped if the
+ * (see push/ownership/owned_versions.h). For an unlocked directory, that step is skipped if the
  * credentials do not allow it.
  */
 int dc_owner_remove(const struct dc_store_directory *f, const char *mark,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/object_lock.c - applies Object Lock to single versions and to whole chains. */
-#include "push/object_lock.h"
+/* push/ownership/object_lock.c - applies Object Lock to single versions and to whole chains. */
+#include "push/ownership/object_lock.h"
 
 #include <stdbool.h>
 

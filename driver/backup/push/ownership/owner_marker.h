@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/owner_marker.h - the ownership marker, which records who owns a backup directory and
- * when the backup started. Does no I/O.
+ * push/ownership/owner_marker.h - the ownership marker, which records who owns a backup
+ * directory and when the backup started. Does no I/O.
  *
  *   decant-owner 1
  *   owner ID

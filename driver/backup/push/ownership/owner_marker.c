@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/owner_marker.c - parses and writes ownership markers. */
-#include "push/owner_marker.h"
+/* push/ownership/owner_marker.c - parses and writes ownership markers. */
+#include "push/ownership/owner_marker.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/standalone.c - finds the backups that need a push's target, and writes its marker. */
-#include "push/standalone.h"
+/*
+ * push/ownership/standalone.c - finds the backups that need a push's target, and writes its
+ * marker.
+ */
+#include "push/ownership/standalone.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -15,7 +18,7 @@
 #include "chain/backup_names.h"
 #include "chain/format_version.h"
 #include "decant/cleanup.h"
-#include "push/owner_marker.h"
+#include "push/ownership/owner_marker.h"
 #include "push/pending_record.h"
 #include "push/write_and_verify.h"
 #include "store/directory/directory.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/standalone.h - safeguards for a push without a VolumeExport, which would reserve a new
- * directory. The push itself must protect existing backups and mark its own.
+ * push/ownership/standalone.h - safeguards for a push without a VolumeExport, which would
+ * reserve a new directory. The push itself must protect existing backups and mark its own.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/object_lock.h - sets, extends and reads Object Lock retention.
+ * push/ownership/object_lock.h - sets, extends and reads Object Lock retention.
  *
  * A lock protects a version, not a name: any writer can still add a delete marker or a newer
  * version. An index therefore records each object's version ID, and a restore only needs to

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/owned_versions.c - locks or permanently deletes the object versions written by a
- * directory's owner.
+ * push/ownership/owned_versions.c - locks or permanently deletes the object versions written by
+ * a directory's owner.
  */
-#include "push/owned_versions.h"
+#include "push/ownership/owned_versions.h"
 
 #include <string.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "push/object_lock.h"
+#include "push/ownership/object_lock.h"
 
 /* Versions to delete between listings. A listing cannot be continued from a deleted version. */
 #define BATCH 32u

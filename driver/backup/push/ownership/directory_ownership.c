@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/directory_ownership.c - reserves, deletes, locks and transfers backup directories, based
- * on their ownership markers.
+ * push/ownership/directory_ownership.c - reserves, deletes, locks and transfers backup
+ * directories, based on their ownership markers.
  */
-#include "push/directory_ownership.h"
+#include "push/ownership/directory_ownership.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "decant/logging.h"
-#include "push/object_lock.h"
-#include "push/owned_versions.h"
+#include "push/ownership/object_lock.h"
+#include "push/ownership/owned_versions.h"
 #include "push/resumable_upload.h"
 #include "push/store_directory.h"
 #include "push/write_and_verify.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/owned_versions.h - locks or permanently deletes the object versions written by a
- * directory's owner.
+ * push/ownership/owned_versions.h - locks or permanently deletes the object versions written by
+ * a directory's owner.
  *
  * A version belongs to the owner if the marker lists its name and it is not older than the
  * marker, since the directory may have had another owner before. A locked directory can only be
