@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/registry_call.h - sequential, authenticated requests for pushing to one registry
- * repository.
+ * push/registry/registry_call.h - sequential, authenticated requests for pushing to one
+ * registry repository.
  *
  * The registry's challenge selects the authentication scheme (see registry/auth_challenge.h).
  * Tokens are renewed shortly before they expire.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/registry.c - uploads a disk to a container registry as a KubeVirt containerDisk: first
- * the layer in chunks, then the config, then the manifest.
+ * push/registry/registry.c - uploads a disk to a container registry as a KubeVirt
+ * containerDisk: first the layer in chunks, then the config, then the manifest.
  *
  * See "Pushing a blob in chunks" in the OCI distribution specification, and "Image
  * Configuration" in the image specification. The registry verifies the layer's digest. After a
@@ -24,7 +24,7 @@
 #include "push/disk_file.h"
 #include "push/part_reader.h"
 #include "push/push.h"
-#include "push/registry_call.h"
+#include "push/registry/registry_call.h"
 #include "registry/manifest.h"
 
 /*

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/registry_call.c - sequential, authenticated requests for pushing to one registry
- * repository.
+ * push/registry/registry_call.c - sequential, authenticated requests for pushing to one
+ * registry repository.
  */
-#include "push/registry_call.h"
+#include "push/registry/registry_call.h"
 
 #include <stdio.h>
 #include <stdlib.h>
