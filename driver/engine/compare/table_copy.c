@@ -3,7 +3,7 @@
 #include "compare/table_copy.h"
 
 #include "decant/cleanup.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 void dc_table_copy_init(struct dc_table_copy *c, const char *spill_dir, const char *key)
 {

@@ -8,7 +8,7 @@
 #include "base/err.h"
 #include "base/system/files.h"
 #include "format/format.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 static bool selects_image(const struct pipeline *p)
 {

@@ -11,7 +11,7 @@
 #include "compare/tree_check.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 /* A local table never makes the load wait, so yield to the loop after this many pieces. */
 enum { PIECES_PER_BATCH = 64 };

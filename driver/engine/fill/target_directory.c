@@ -21,7 +21,7 @@
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "location/source_kinds.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 #define PREFIX ".decant-restore-"
 /* The name of a work directory has this many digits for the source, and for its content. */

@@ -58,7 +58,7 @@ enum dc_range_outcome {
     DC_RANGES_FAILED, /* A range request failed, so a plain GET may succeed. */
 };
 
-/* How much of a backup chain's table to download. See source/backup_table.h. */
+/* How much of a backup chain's table to download. See source/backup/table.h. */
 enum dc_table_use {
     DC_TABLE_USE_NONE,
     DC_TABLE_USE_HEAD,

@@ -15,7 +15,7 @@
 #include "compare/archive_check.h"
 #include "decode/decode.h"
 #include "filter/filter.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 #define BUFFER_BYTES DC_MIB
 #define UNPACK_BYTES (32 * DC_MIB)

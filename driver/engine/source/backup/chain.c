@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/backup_chain.c - reads an incremental backup, whose compressed blocks are spread over
+ * source/backup/chain.c - reads an incremental backup, whose compressed blocks are spread over
  * several objects, as one stream. See chain/index.h.
  *
  * The index is read first. Then a reader fetches the stored bytes (backup/readers.h), and the
@@ -13,7 +13,7 @@
  * An encrypted index contains each object's payload key. Decryption then authenticates the
  * blocks, and the objects' headers are not fetched.
  *
- * The download of the table (source/backup_table.h) begins once the index has listed its
+ * The download of the table (source/backup/table.h) begins once the index has listed its
  * objects, and runs alongside the rest of the index and the first blocks.
  */
 #include <stdio.h>
@@ -28,7 +28,7 @@
 #include "net/http.h"
 #include "source/backup/block_check.h"
 #include "source/backup/readers.h"
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 #include "source/decrypt.h"
 #include "source/source.h"
 

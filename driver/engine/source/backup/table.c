@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/backup_table.c - finds and downloads the table of a backup chain.
+ * source/backup/table.c - finds and downloads the table of a backup chain.
  *
  *   read the head -> compare it with the index -> [read the marker] -> [deliver the table]
  *
@@ -8,7 +8,7 @@
  * which tells an older backup from one that has lost its table. It also tells a missing table
  * from a denied one, since S3 answers 403 for both unless the caller may list the bucket.
  */
-#include "source/backup_table.h"
+#include "source/backup/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/backup_table.h - finds and downloads the table of a backup chain (chain/table.h).
+ * source/backup/table.h - finds and downloads the table of a backup chain (chain/table.h).
  *
  * A backup need not have a table, so the download never fails its source. The caller decides
  * what each state means for it.
