@@ -24,7 +24,7 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
-#include "node/tasks/backups.h"
+#include "node/backup/backups.h"
 #include "node/tasks/tasks.h"
 #include "push/object.h"
 #include "push/push.h"

@@ -5,7 +5,7 @@
 
 /*
  * Returns the method table. The handlers below are in watch.c, connections.c, probe.c,
- * handovers.c and bucket_objects.c.
+ * handovers.c and service.c.
  */
 const struct dc_rpc_method *dc_node_methods(void);
 int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,

@@ -8,7 +8,7 @@
 #include "chain/manifests_header.h"
 #include "decant/logging.h"
 #include "lib/test.h"
-#include "node/tasks/backups.h"
+#include "node/backup/backups.h"
 #include "node/tasks/tasks.h"
 #include "rpc/msg.h"
 

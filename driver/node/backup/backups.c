@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/backups.c - FindBackup, which selects the backup to restore. */
-#include "node/tasks/backups.h"
+/* node/backup/backups.c - FindBackup, which selects the backup to restore. */
+#include "node/backup/backups.h"
 
 #include <stdlib.h>
 

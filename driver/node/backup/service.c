@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/service/bucket_objects.c - runs the RPCs that access a bucket in a sandboxed child
+ * node/backup/service.c - runs the RPCs that access a bucket in a sandboxed child
  * process.
  */
 #include <stdbool.h>

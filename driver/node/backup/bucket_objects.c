@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/bucket_objects.c - implements the RPCs that access objects in a bucket.
+ * node/backup/bucket_objects.c - implements the RPCs that access objects in a bucket.
  *
  * The task's input is a one-byte method index followed by the packed request. Its output is the
  * packed response.
@@ -19,7 +19,7 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 #include "location/struct_fields.h"
-#include "node/tasks/backups.h"
+#include "node/backup/backups.h"
 #include "node/tasks/tasks.h"
 #include "push/object.h"
 #include "push/ownership/directory_ownership.h"

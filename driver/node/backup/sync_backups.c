@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/sync_backups.c - SyncBackups: maintains the stored backups of a schedule.
+ * node/backup/sync_backups.c - SyncBackups: maintains the stored backups of a schedule.
  *
  *   read the catalogue -> adopt -> write holds and restore test results
  *     -> apply retention -> delete -> report
@@ -19,7 +19,7 @@
 #include "catalogue/read_cache.h"
 #include "chain/backup_names.h"
 #include "chain/losses.h"
-#include "node/tasks/backups.h"
+#include "node/backup/backups.h"
 #include "node/tasks/tasks.h"
 #include "rpc/fill_error.h"
 #include "rpc/msg.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/backups.h - handlers for the RPCs that work on all backups at one URL.
+ * node/backup/backups.h - handlers for the RPCs that work on all backups at one URL.
  * bucket_objects.c dispatches to them.
  */
 #pragma once
