@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "exports/backups/drill.h"
+#include "exports/drills/drill.h"
 
 #define AT(hour) "1970-01-01T" #hour ":00:00Z "
 #define DRILL    "e.status.drill."

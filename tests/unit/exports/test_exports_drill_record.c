@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "exports/backups/drill_record.h"
+#include "exports/drills/drill_record.h"
 #include "runtime/schedule/schedule.h"
 
 /* Two chains: a and b, and c, d and e. */

@@ -3,7 +3,7 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
-#include "exports/backups/drill_volume.h"
+#include "exports/drills/drill_volume.h"
 
 #define NAME "drill-e-1-0"
 #define OWNED(key, kind, owner)                                                            \

@@ -8,9 +8,9 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "exports/backups/drill_record.h"
 #include "exports/bucket_layout.h"
 #include "exports/controller.h"
+#include "exports/drills/drill_record.h"
 #include "exports/export/object_lock.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/backup_coverage.h"

@@ -11,8 +11,8 @@
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "exports/backups/backup_list.h"
-#include "exports/backups/drill_record.h"
 #include "exports/bucket_layout.h"
+#include "exports/drills/drill_record.h"
 #include "recovery/volumes.h"
 #include "shared/volumes/snapshot_losses.h"
 

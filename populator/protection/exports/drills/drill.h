@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill.h - drills, which test a schedule's backups by restoring them. They run
+ * exports/drills/drill.h - drills, which test a schedule's backups by restoring them. They run
  * in the reconciler of schedule.c, so that one status controls both reading and deletion.
  *
  * A drill records the latest backup in the status, reads its manifests, restores and removes
@@ -8,7 +8,7 @@
  * timeout, or an error that is not the backup's fault, the drill ends and is retried later.
  */
 #pragma once
-#include "exports/backups/drill_volume.h"
+#include "exports/drills/drill_volume.h"
 #include "exports/export/bucket_calls.h"
 #include "runtime/schedule/schedule.h"
 

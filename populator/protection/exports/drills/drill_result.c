@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_result.c - decides whether a restore test of one volume has succeeded,
+ * exports/drills/drill_result.c - decides whether a restore test of one volume has succeeded,
  * and which of its temporary objects may be deleted.
  */
-#include "exports/backups/drill_volume.h"
+#include "exports/drills/drill_volume.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_volume.h - restores one volume for a restore test (drill), with a
+ * exports/drills/drill_volume.h - restores one volume for a restore test (drill), with a
  * temporary Import and PVC as in a real recovery.
  *
  * Both are named drill-UID-ID-N. The VolumeExport owns the Import, which owns the PVC. Decant

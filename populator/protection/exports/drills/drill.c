@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/backups/drill.c - sends the requests of restore tests, and handles the responses. */
-#include "exports/backups/drill.h"
+/* exports/drills/drill.c - sends the requests of restore tests, and handles the responses. */
+#include "exports/drills/drill.h"
 
 #include "base/text/text.h"
 #include "kube/response_status.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_volume.c - the temporary Import and PVC of a restore test. Field names
+ * exports/drills/drill_volume.c - the temporary Import and PVC of a restore test. Field names
  * are defined in deploy/crds/imports.yaml and populations.yaml.
  */
-#include "exports/backups/drill_volume.h"
+#include "exports/drills/drill_volume.h"
 
 #include <inttypes.h>
 #include <stdio.h>

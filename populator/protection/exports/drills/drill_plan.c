@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_plan.c - schedules restore tests (drills), decides each backup's
+ * exports/drills/drill_plan.c - schedules restore tests (drills), decides each backup's
  * result, and reports it. Field names are defined in deploy/crds/volumeexports.yaml.
  */
-#include "exports/backups/drill.h"
+#include "exports/drills/drill.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,8 +11,8 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "exports/backups/bucket_status.h"
-#include "exports/backups/drill_record.h"
 #include "exports/bucket_layout.h"
+#include "exports/drills/drill_record.h"
 
 #define CONDITION "Proven"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_record.c - reads and writes the results of restore tests in a list of
+ * exports/drills/drill_record.c - reads and writes the results of restore tests in a list of
  * backups. Field names are defined in deploy/crds/volumeexports.yaml.
  */
-#include "exports/backups/drill_record.h"
+#include "exports/drills/drill_record.h"
 
 #include <string.h>
 

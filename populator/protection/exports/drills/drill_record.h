@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/drill_record.h - pure functions on the results of restore tests (drills) in
+ * exports/drills/drill_record.h - pure functions on the results of restore tests (drills) in
  * status.snapshots.
  *
  * A backup that a drill could not restore has `damage`. Other backups in its chain may share
