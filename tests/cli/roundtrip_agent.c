@@ -16,7 +16,7 @@
 #include "base/system/files.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "kube/yaml_parse.h"
 #include "lib/test.h"
 #include "roundtrip_controller.h"

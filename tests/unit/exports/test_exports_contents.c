@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "decant/cleanup.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "lib/scene.h"
 #include "lib/test.h"
 #include "recovery/contents.h"

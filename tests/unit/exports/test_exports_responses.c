@@ -12,7 +12,7 @@
 #include "exports/backups/bucket_sync.h"
 #include "exports/backups/lock_renewal.h"
 #include "exports/drills/drill.h"
-#include "exports/export/related_objects.h"
+#include "exports/manifests/related_objects.h"
 #include "rpc/msg.h"
 #include "shared/agent_client/agent_calls.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "exports/export/related_manifests.h"
+#include "exports/manifests/related_manifests.h"
 #include "kube/yaml_parse.h"
 #include "lib/test.h"
 

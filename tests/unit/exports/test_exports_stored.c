@@ -8,7 +8,7 @@
 #include "decant/cleanup.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "exports/reader/volume.h"
 #include "lib/test.h"
 #include "recovery/volumes.h"

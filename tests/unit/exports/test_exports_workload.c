@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "lib/test.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"

@@ -8,7 +8,7 @@
 
 #include "base/num.h"
 #include "base/volume/claim_size.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "lib/test.h"
 #include "unit/exports/report_fixture.h"
 

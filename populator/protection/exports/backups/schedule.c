@@ -25,7 +25,7 @@
 #include "exports/drills/drill_record.h"
 #include "exports/export/bucket_calls.h"
 #include "exports/export/object_lock.h"
-#include "exports/export/related_objects.h"
+#include "exports/manifests/related_objects.h"
 #include "exports/reader/volume.h"
 #include "kube/response_status.h"
 #include "runtime/names.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "exports/bucket_layout.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "exports/reader/route.h"
 #include "runtime/storage/snapshot_trust.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/manifest_header.c - the manifests' header lines, with omitted objects and a
+ * exports/manifests/manifest_header.c - the manifests' header lines, with omitted objects and a
  * checksum.
  */
-#include "exports/export/manifest_header.h"
+#include "exports/manifests/manifest_header.h"
 
 #include <stdlib.h>
 #include <string.h>

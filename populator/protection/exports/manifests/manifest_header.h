@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/manifest_header.h - writes the header comments of a backup's manifests. See
+ * exports/manifests/manifest_header.h - writes the header comments of a backup's manifests. See
  * chain/manifests_header.h for the format.
  */
 #pragma once

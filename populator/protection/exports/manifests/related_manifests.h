@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/related_manifests.h - pure functions that turn a workload's related objects
+ * exports/manifests/related_manifests.h - pure functions that turn a workload's related objects
  * into manifests for another cluster.
  *
  * A manifest shares JSON values with its original object. A NULL result means out of memory.

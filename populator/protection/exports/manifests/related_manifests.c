@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/related_manifests.c - finds a workload's Services, and builds manifests
+ * exports/manifests/related_manifests.c - finds a workload's Services, and builds manifests
  * without cluster-assigned fields.
  *
  * Fields and labels follow Kubernetes v1.36 (core/v1/types.go, apps/v1/types.go) and
  * kubevirt.io/api v1.6 (core/v1/types.go).
  */
-#include "exports/export/related_manifests.h"
+#include "exports/manifests/related_manifests.h"
 
 #include <string.h>
 
 #include "base/num.h"
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 #include "runtime/names.h"
 
 /*

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/related_objects.c - reads a workload's related objects one by one, and
+ * exports/manifests/related_objects.c - reads a workload's related objects one by one, and
  * includes each in the backup or records why not. Field names are defined in
  * deploy/crds/volumeexports.yaml.
  */
-#include "exports/export/related_objects.h"
+#include "exports/manifests/related_objects.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +15,9 @@
 #include "chain/manifests_header.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/manifest_header.h"
-#include "exports/export/manifests.h"
-#include "exports/export/related_manifests.h"
+#include "exports/manifests/manifest_header.h"
+#include "exports/manifests/manifests.h"
+#include "exports/manifests/related_manifests.h"
 #include "kube/yaml_write.h"
 #include "recovery/volumes.h"
 #include "workloads/workload.h"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/manifests.c - builds the manifests that recreate PVCs and workloads in another
- * cluster.
+ * exports/manifests/manifests.c - builds the manifests that recreate PVCs and workloads in
+ * another cluster.
  *
  * VM fields follow kubevirt.io/api v1.6, core/v1/types.go. Decant's fields are defined in
  * deploy/crds/volumeexports.yaml and imports.yaml.
  */
-#include "exports/export/manifests.h"
+#include "exports/manifests/manifests.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include "chain/lineage.h"
 #include "chain/manifests_header.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/manifest_header.h"
+#include "exports/manifests/manifest_header.h"
 #include "kube/object.h"
 #include "kube/yaml_write.h"
 #include "recovery/volumes.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/manifests.h - pure functions that build PVC and workload manifests without
+ * exports/manifests/manifests.h - pure functions that build PVC and workload manifests without
  * cluster-specific fields.
  *
  * For a download, decant-gateway adds each PVC's data source. Unless stated otherwise, a NULL

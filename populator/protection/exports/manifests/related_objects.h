@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/related_objects.h - collects the objects selected by spec.include, just before
- * a backup's manifests are stored.
+ * exports/manifests/related_objects.h - collects the objects selected by spec.include, just
+ * before a backup's manifests are stored.
  *
  * The order is: the schedule, Services, ServiceAccounts, Secrets and ConfigMaps. They are kept
  * only in memory, never in a status. An object that cannot be included is reported, and does
