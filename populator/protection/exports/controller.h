@@ -3,11 +3,12 @@
  * exports/controller.h - the VolumeExport controller, and definitions that its reconcilers
  * share.
  *
- *   download.c      exports without a destination, which users download
- *   push.c       exports that node agents upload to a destination
- *   schedule.c   scheduled backups: one push per snapshot, and retention
- *   drill.c      periodic restore tests (drills) of those backups
- *   cleanup.c    removes what deleted exports leave on nodes and in Decant's namespace
+ *   transfer/download.c  exports without a destination, which users download
+ *   transfer/push.c      exports that node agents upload to a destination
+ *   backups/schedule.c   scheduled backups: one push per snapshot, and retention
+ *   drills/drill.c       periodic restore tests (drills) of those backups
+ *   reader/cleanup.c     removes what deleted exports leave on nodes and in Decant's
+ *                        namespace
  */
 #pragma once
 #include "exports/coverage_metrics.h"

@@ -12,8 +12,8 @@
 #include <cmocka.h>
 
 #include "exports/bucket_layout.h"
-#include "exports/export/download.h"
-#include "exports/export/push.h"
+#include "exports/transfer/download.h"
+#include "exports/transfer/push.h"
 
 #define REPORT_NOW "2026-01-31T12:00:00Z"
 

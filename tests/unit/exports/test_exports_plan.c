@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "exports/export/download.h"
-#include "exports/export/push.h"
+#include "exports/transfer/download.h"
+#include "exports/transfer/push.h"
 #include "lib/test.h"
 
 struct world {

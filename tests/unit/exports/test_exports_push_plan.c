@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "exports/export/push.h"
+#include "exports/transfer/push.h"
 
 #define IS(fact)   dc_json_bool(s->objects, fact)
 #define TEXT(fact) dc_json_text_or_empty(s->objects, fact)

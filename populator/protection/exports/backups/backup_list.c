@@ -11,7 +11,7 @@
 #include "exports/bucket_layout.h"
 #include "exports/controller.h"
 #include "exports/drills/drill_record.h"
-#include "exports/export/object_lock.h"
+#include "exports/transfer/object_lock.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/backup_coverage.h"
 

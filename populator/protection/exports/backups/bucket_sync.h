@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
 /* State kept between reconciles. When it is zero-initialised, a sync is due. */

@@ -7,7 +7,7 @@
  * for its destination, it regularly requests an object to which that does not apply.
  */
 #pragma once
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 
 struct dc_ex_destination_test {
     int64_t next_s;

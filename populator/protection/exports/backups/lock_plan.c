@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "exports/bucket_layout.h"
-#include "exports/export/object_lock.h"
+#include "exports/transfer/object_lock.h"
 
 int64_t dc_ex_find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)
 {

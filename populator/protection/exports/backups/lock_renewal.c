@@ -9,7 +9,7 @@
 
 #include "chain/backup_names.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/object_lock.h"
+#include "exports/transfer/object_lock.h"
 #include "runtime/schedule/schedule.h"
 
 static void describe_failure(struct dc_ex_renewal *r)

@@ -12,7 +12,7 @@
  * a recovery reads.
  */
 #pragma once
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
 struct dc_ex_locked_backup {

@@ -8,7 +8,7 @@
 #include "base/num.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 
 /*
  * How long a backup may go without progress before it is abandoned for a later snapshot:

@@ -9,7 +9,7 @@
  */
 #pragma once
 #include "exports/drills/drill_volume.h"
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 #include "runtime/schedule/schedule.h"
 
 /* In-memory state for the backup that is being tested. */

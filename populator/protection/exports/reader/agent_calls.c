@@ -10,8 +10,8 @@
 
 #include "base/problem.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/bucket_calls.h"
 #include "exports/reader/volume.h"
+#include "exports/transfer/bucket_calls.h"
 #include "rpc/fill_error.h"
 #include "shared/agent_client/job_calls.h"
 #include "shared/agent_client/volume_message.h"

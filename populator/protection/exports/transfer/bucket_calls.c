@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/bucket_calls.c - loads a destination's credentials, and sends bucket
+ * exports/transfer/bucket_calls.c - loads a destination's credentials, and sends bucket
  * operations to the node agents, trying each in turn.
  */
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +15,8 @@
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/bucket_pods.h"
-#include "exports/export/object_lock.h"
+#include "exports/transfer/bucket_pods.h"
+#include "exports/transfer/object_lock.h"
 #include "shared/agent_client/agent_bundles.h"
 #include "shared/worker_pod/worker_pod.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/object_lock.h - passes spec.destination.s3.objectLock to the node agents.
+ * exports/transfer/object_lock.h - passes spec.destination.s3.objectLock to the node agents.
  *
  * All objects of a backup get the same retention date, counted from the creation of its
  * VolumeExport, so retries on any agent agree. Agents also extend the locks of earlier objects

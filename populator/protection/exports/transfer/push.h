@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/push.h - a VolumeExport with a destination, to which node agents upload its
+ * exports/transfer/push.h - a VolumeExport with a destination, to which node agents upload its
  * volumes.
  *
  * Once the PVC is ready and the credentials are loaded, an agent uploads the volume, and

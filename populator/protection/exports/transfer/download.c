@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/download.c - the reconciler for downloads. Its links have the format of
+ * exports/transfer/download.c - the reconciler for downloads. Its links have the format of
  * KubeVirt's VirtualMachineExport, so the same tools work.
  */
-#include "exports/export/download.h"
+#include "exports/transfer/download.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/push.c - the reconciler of exports that are stored in a bucket or a registry.
+ * exports/transfer/push.c - the reconciler of exports that are stored in a bucket or a
+ * registry.
  */
-#include "exports/export/push.h"
+#include "exports/transfer/push.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,11 +12,11 @@
 #include "base/num.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/bucket_calls.h"
-#include "exports/export/object_lock.h"
 #include "exports/manifests/manifest_header.h"
 #include "exports/manifests/manifests.h"
 #include "exports/manifests/related_objects.h"
+#include "exports/transfer/bucket_calls.h"
+#include "exports/transfer/object_lock.h"
 #include "recovery/volumes.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/snapshot_losses.h"

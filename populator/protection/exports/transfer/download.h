@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/download.h - a VolumeExport without a destination, whose volumes users
+ * exports/transfer/download.h - a VolumeExport without a destination, whose volumes users
  * download through decant-gateway.
  *
  * Once the PVC is ready and the token is read or generated, an agent attaches the volume and

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/push_plan.c - decides the next step of an upload, and whether it has
+ * exports/transfer/push_plan.c - decides the next step of an upload, and whether it has
  * succeeded.
  */
-#include "exports/export/push.h"
+#include "exports/transfer/push.h"
 
 #include <string.h>
 
 #include "chain/losses.h"
 #include "exports/bucket_layout.h"
-#include "exports/export/bucket_calls.h"
+#include "exports/transfer/bucket_calls.h"
 
 /* The polling interval while an agent uploads a volume. */
 #define POLL_S 3

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/bucket_pods.h - runs the worker pods that call buckets when agents have no
+ * exports/transfer/bucket_pods.h - runs the worker pods that call buckets when agents have no
  * sandbox. See shared/worker_pod/call_pod.h.
  */
 #pragma once

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/bucket_calls.h - a destination's credentials, and bucket operations that need
- * no volume and can run on any node agent, or else in a worker pod.
+ * exports/transfer/bucket_calls.h - a destination's credentials, and bucket operations that
+ * need no volume and can run on any node agent, or else in a worker pod.
  *
  * spec.destination specifies a bucket or registry in the same way as an Import, with the same
  * Secrets.

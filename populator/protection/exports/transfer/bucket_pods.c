@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/export/bucket_pods.c - keeps a call pod for as long as calls to buckets need it. */
-#include "exports/export/bucket_pods.h"
+/* exports/transfer/bucket_pods.c - keeps a call pod for as long as calls to buckets need it. */
+#include "exports/transfer/bucket_pods.h"
 
 #include <stdio.h>
 

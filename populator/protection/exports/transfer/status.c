@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/status.c - pure functions that build the status fields common to downloads and
- * pushes.
+ * exports/transfer/status.c - pure functions that build the status fields common to downloads
+ * and pushes.
  */
 #include <stdio.h>
 #include <string.h>

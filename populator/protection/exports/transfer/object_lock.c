@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/export/object_lock.c - a destination's S3 Object Lock settings. Field names are
+ * exports/transfer/object_lock.c - a destination's S3 Object Lock settings. Field names are
  * defined in deploy/crds/volumeexports.yaml.
  */
-#include "exports/export/object_lock.h"
+#include "exports/transfer/object_lock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
