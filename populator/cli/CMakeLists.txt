@@ -54,7 +54,7 @@ decant_library(cli
         status/status_protection.c status/status_table.c
         transfer/gateway_client.c transfer/measure_archive.c transfer/port_forward.c transfer/upload.c
         transfer/upload_content.c transfer/upload_file.c transfer/upload_pvc.c
-    LINK decant_base decant_net decant_copy decant_recovery decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
+    LINK decant_base decant_net decant_copy decant_backup_manifests decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_feature(PROTECTION decant_cli
     SOURCES backups/create_objects.c backups/delete.c backups/drill.c backups/extract_directory.c
         backups/files.c backups/last_copies.c backups/list_from_status.c

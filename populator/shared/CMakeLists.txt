@@ -19,4 +19,4 @@ decant_library(shared CONVERSION
         volumes/unwritten_periods.c volumes/operation_copy.c volumes/upgrade_exception.c
         worker_pod/call_pod.c worker_pod/worker_affinity.c worker_pod/worker_image.c worker_pod/worker_launch.c
         worker_pod/worker_pod.c worker_pod/worker_settings.c worker_pod/worker_state.c
-    LINK decant_recovery decant_age decant_base decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime decant_rpc)
+    LINK decant_backup_manifests decant_age decant_base decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime decant_rpc)

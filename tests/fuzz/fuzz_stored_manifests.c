@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_stored_manifests.c - the manifests of a backup, as a drill finds them in a bucket. */
+#include "backup_manifests/volumes.h"
 #include "fuzz/fuzz.h"
-#include "recovery/volumes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

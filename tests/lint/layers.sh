@@ -67,9 +67,9 @@ awk -v system_re="^($system)\$" -v table=$table '
     # Check the internal and external libraries that a CMakeLists.txt links.
     FILENAME ~ /CMakeLists\.txt$/ && !/^[ \t]*#/ {
         line = $0
-        while (match(line, /(decant_[a-z]+|PkgConfig::[A-Z0-9_]+)/)) {
+        while (match(line, /(decant_[a-z_]+|PkgConfig::[A-Z0-9_]+)/)) {
             word = substr(line, RSTART, RLENGTH); line = substr(line, RSTART + RLENGTH)
-            if (word ~ /^decant_(library|feature|program|test|messages|protoc)$/) {
+            if (word ~ /^decant_(library|feature|feature_table|program|test|messages|protoc)$/) {
                 if (word == "decant_messages") check("proto", "link " word)
                 continue
             }

@@ -5,9 +5,9 @@
  */
 #pragma once
 
+#include "backup_manifests/volumes.h"
 #include "base/text/json.h"
 #include "cli/backups/store.h"
-#include "recovery/volumes.h"
 
 /* Parameters of backups_rewrite(). All pointers are borrowed. */
 struct backups_recovery {

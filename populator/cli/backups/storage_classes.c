@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
@@ -15,7 +16,6 @@
 #include "cli/backups/store.h"
 #include "copy/report.h"
 #include "kube/object.h"
-#include "recovery/volumes.h"
 #include "restores/moved_fields.h"
 #include "runtime/storage/storage_class.h"
 

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
@@ -26,7 +27,6 @@
 #include "kube/yaml_parse.h"
 #include "push/ownership/standalone.h"
 #include "push/pending_record.h"
-#include "recovery/volumes.h"
 #include "store/directory/directory.h"
 
 /*

@@ -76,7 +76,8 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
 struct backups_manifests {
     char *text;
     json_t *documents; /* The parsed manifests, each with an apiVersion, a kind and a name. */
-    json_t *volumes;   /* The volumes that the manifests describe; see recovery/volumes.h. */
+    /* The volumes that the manifests describe; see backup_manifests/volumes.h. */
+    json_t *volumes;
 };
 
 /*

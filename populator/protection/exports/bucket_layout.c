@@ -10,12 +10,12 @@
 #include <string.h>
 
 #include "age/age.h"
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "base/time/duration.h"
 #include "chain/names.h"
 #include "kube/object.h"
-#include "recovery/volumes.h"
 
 const char *dc_ex_source_name(const json_t *export)
 {

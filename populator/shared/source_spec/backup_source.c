@@ -7,13 +7,13 @@
 
 #include <string.h>
 
+#include "backup_manifests/contents.h"
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "chain/manifests_header.h"
 #include "chain/names.h"
 #include "kube/object.h"
-#include "recovery/contents.h"
-#include "recovery/volumes.h"
 #include "runtime/frame/caches.h"
 #include "runtime/frame/view.h"
 #include "runtime/names.h"

@@ -9,12 +9,12 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "net/service_name.h"
 #include "net/user_header.h"
-#include "recovery/volumes.h"
 #include "rpc/rpc.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"

@@ -2,11 +2,11 @@
 /* test_exports_contents.c - a backup's manifests give back what its snapshot had recorded. */
 #include <string.h>
 
+#include "backup_manifests/contents.h"
 #include "decant/cleanup.h"
 #include "exports/manifests/manifests.h"
 #include "lib/scene.h"
 #include "lib/test.h"
-#include "recovery/contents.h"
 
 #define BACKUP                                                                            \
     "s.kind=WorkloadSnapshot s.status.volumes=[{'claimName':'data','restoreSize':'2Gi',"  \

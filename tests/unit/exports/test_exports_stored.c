@@ -5,13 +5,13 @@
  */
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "decant/cleanup.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/manifests/manifests.h"
 #include "exports/reader/volume.h"
 #include "lib/test.h"
-#include "recovery/volumes.h"
 #include "report_fixture.h"
 
 #define EXPORT(status)                                                                       \

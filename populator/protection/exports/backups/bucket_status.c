@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/drills/drill_record.h"
-#include "recovery/volumes.h"
 #include "shared/volumes/snapshot_losses.h"
 
 #define TEXT_SIZE 1000

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "exports/bucket_layout.h"
-#include "recovery/volumes.h"
 #include "runtime/storage/new_claim.h"
 
 const char *dc_ex_drill_name(const json_t *export, int64_t id, int64_t volume,

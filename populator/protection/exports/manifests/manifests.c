@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/volume/claim_size.h"
@@ -21,7 +22,6 @@
 #include "exports/manifests/manifest_header.h"
 #include "kube/object.h"
 #include "kube/yaml_write.h"
-#include "recovery/volumes.h"
 #include "runtime/gitops_markers.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_selector.h"

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "chain/losses.h"
@@ -19,7 +20,6 @@
 #include "exports/manifests/manifests.h"
 #include "exports/manifests/related_manifests.h"
 #include "kube/yaml_write.h"
-#include "recovery/volumes.h"
 #include "workloads/workload.h"
 
 #define SERVICES_PAGE 200

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
@@ -17,7 +18,6 @@
 #include "exports/manifests/related_objects.h"
 #include "exports/transfer/bucket_calls.h"
 #include "exports/transfer/object_lock.h"
-#include "recovery/volumes.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "shared/volumes/snapshot_losses.h"
 

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* recovery/contents.c - turns a backup's portable manifests back into the original objects. */
-#include "recovery/contents.h"
+/*
+ * backup_manifests/contents.c - turns a backup's portable manifests back into the original
+ * objects.
+ */
+#include "backup_manifests/contents.h"
 
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "chain/manifests_header.h"
 #include "kube/object.h"
 #include "kube/resource.h"
-#include "recovery/volumes.h"
 
 #define CLASS "storageClassName"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * recovery/volumes.c - matches each Import in a backup with its PVC, and builds new Import
- * specs.
+ * backup_manifests/volumes.c - matches each Import in a backup with its PVC, and builds new
+ * Import specs.
  */
-#include "recovery/volumes.h"
+#include "backup_manifests/volumes.h"
 
 #include <stdio.h>
 #include <stdlib.h>

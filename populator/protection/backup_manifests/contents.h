@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* recovery/contents.h - lists what a backup contains, from its manifests. */
+/* backup_manifests/contents.h - lists what a backup contains, from its manifests. */
 #pragma once
 
 #include "base/text/json.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * recovery/volumes.h - pure functions that turn a backup's manifests into an Import per volume.
+ * backup_manifests/volumes.h - pure functions that turn a backup's manifests into an Import per
+ * volume.
  *
  * Restore tests (drills), `decant backups` and Imports with spec.backup all use this code, so a
  * drill tests the same path as a real recovery.
