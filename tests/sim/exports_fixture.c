@@ -9,8 +9,8 @@
 #include "base/time/clock.h"
 #include "chain/lineage.h"
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
-#include "shared/volumes/retention_change.h"
+#include "schedules/retention_change.h"
+#include "schedules/scheduled_snapshot.h"
 
 static struct {
     int numbers; /* The counter for scheduled snapshots. */

@@ -9,7 +9,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "sim/exports_fixture.h"
 
 #define NS         "shop"

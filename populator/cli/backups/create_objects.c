@@ -27,7 +27,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/vm_state.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u

@@ -19,7 +19,7 @@
 #include "cli/common/wait.h"
 #include "copy/report.h"
 #include "kube/object.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 #define TEXT_SIZE 1024
 

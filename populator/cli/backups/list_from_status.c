@@ -8,7 +8,7 @@
 
 #include "catalogue/catalogue.h"
 #include "kube/object.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 static enum dc_backup_state get_state(const json_t *entry)
 {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 int cli_confirm(const struct cli_settings *s, const char *consequence, struct dc_err *err)
 {

@@ -6,7 +6,7 @@
 
 #include "cli/common/confirm.h"
 #include "copy/report.h"
-#include "shared/volumes/retention_change.h"
+#include "schedules/retention_change.h"
 
 /* Without retention, the status lists only this many backups. */
 #define LISTED_WITHOUT_RULES 100

@@ -21,9 +21,9 @@
 #include "cli/protect/schedule.h"
 #include "cli/protect/schedule_options.h"
 #include "kube/object.h"
-#include "runtime/schedule/scheduled_snapshot.h"
-#include "shared/volumes/push_waits.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/push_waits.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 

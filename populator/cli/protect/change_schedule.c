@@ -21,7 +21,7 @@
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 #define SET_UP_HINT \
     "To set one up, specify a workload such as statefulset/NAME, deployment/NAME or pvc/NAME"

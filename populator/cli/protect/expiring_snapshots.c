@@ -9,8 +9,8 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 
 static bool is_succeeded_member(const json_t *schedule, const json_t *snapshot)
 {

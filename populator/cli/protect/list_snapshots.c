@@ -19,8 +19,8 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/backup_coverage.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/backup_coverage.h"
+#include "schedules/snapshot_losses.h"
 #include "shared/volumes/upgrade_exception.h"
 
 #define NOTE_MAX (1u << 20)

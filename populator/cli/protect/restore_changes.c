@@ -7,7 +7,7 @@
 #include "chain/manifests_header.h"
 #include "cli/common/text_output.h"
 #include "kube/object.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 static void print_data_age(const struct cli_session *s, const json_t *status)
 {

@@ -12,7 +12,7 @@
 #include "kube/object.h"
 #include "restores/moved_fields.h"
 #include "runtime/reader_names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 

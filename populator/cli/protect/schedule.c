@@ -25,7 +25,7 @@
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 #define UNSUPPORTED                                                                           \
     "Backups without CSI snapshots are not supported while the workload runs. Add --stop to " \

@@ -24,7 +24,7 @@
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "restores/sources.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 /* --- Building the manifests --- */
 

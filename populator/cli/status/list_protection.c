@@ -11,8 +11,8 @@
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
-#include "shared/volumes/backup_coverage.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/backup_coverage.h"
+#include "schedules/snapshot_losses.h"
 
 struct report {
     int64_t now_s;

@@ -12,7 +12,7 @@
 #include "kube/object.h"
 #include "runtime/condition.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/backup_coverage.h"
+#include "schedules/backup_coverage.h"
 
 const enum dc_kube_kind cli_protection_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};

@@ -16,8 +16,8 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
+#include "schedules/backup_coverage.h"
 #include "shared/agent_client/connection_watches.h"
-#include "shared/volumes/backup_coverage.h"
 #include "shared/volumes/node_selection.h"
 
 /* --- Pods that use an exported PVC --- */

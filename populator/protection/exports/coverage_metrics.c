@@ -2,7 +2,7 @@
 /* exports/coverage_metrics.c - reports the last backup and drill of every PVC as metrics. */
 #include "exports/coverage_metrics.h"
 
-#include "shared/volumes/backup_coverage.h"
+#include "schedules/backup_coverage.h"
 
 #define CLAIMS_MAX 20000
 /* An update parses every cached PVC, so 10,000 PVCs are measured only every two minutes. */

@@ -13,9 +13,9 @@
 #include "restores/objects.h"
 #include "restores/repeats.h"
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/traits.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 #include "snapshots/lineage.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"

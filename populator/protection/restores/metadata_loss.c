@@ -10,7 +10,7 @@
 #include "chain/manifests_header.h"
 #include "restores/move_command.h"
 #include "runtime/process/runtime.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 #define ADVISE_ACCEPTING \
     "To accept that, add --accept-loss " DC_INDICATION_LOSSY " (spec.acceptedLosses)"

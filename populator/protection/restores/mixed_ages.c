@@ -7,7 +7,7 @@
 #include "base/text/text_list.h"
 #include "restores/definition.h"
 #include "restores/objects.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 /* A user who selects PVCs knows that the others stay as they are. A move changes no data. */
 static bool allows_mixed_ages(const struct dc_wr_observation *s)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "restores/repeats.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 static void add_option(struct dc_buf *command, const char *option, const char *value)
 {

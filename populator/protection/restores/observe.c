@@ -10,8 +10,8 @@
 #include "restores/definition.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/storage_class.h"
+#include "schedules/scheduled_snapshot.h"
 #include "workloads/replica_checks.h"
 
 /* --- Pods --- */

@@ -8,10 +8,10 @@
 #include "base/num.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/pending_clones.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 
 static bool is_in_phase(const json_t *object, const char *one, const char *other)
 {

@@ -9,7 +9,7 @@
 #include "base/time/retention.h"
 #include "chain/manifests_header.h"
 #include "runtime/frame/restored_objects.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 /* Returns the name of the schedule that this object is or belongs to, or NULL. */
 static const char *get_schedule_name(const json_t *snapshot, char ret[DC_SCHEDULED_NAME_SIZE])

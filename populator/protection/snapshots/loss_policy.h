@@ -9,7 +9,7 @@
  */
 #pragma once
 #include "runtime/frame/view.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 #include "snapshots/initial_status.h"
 
 /* Whether a known loss fails this snapshot, or the snapshots of this schedule. */

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 static const char *const phases[] = {
     [DC_WS_NEW] = "",

@@ -12,7 +12,7 @@
 
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/expiry.h"
 #include "snapshots/loss_policy.h"

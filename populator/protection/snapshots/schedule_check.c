@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/process/runtime.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/plan.h"
 

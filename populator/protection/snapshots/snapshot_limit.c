@@ -10,10 +10,10 @@
 #include "base/time/retention.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/expiry.h"
 #include "snapshots/objects.h"
 

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/storage_class.h"
+#include "schedules/scheduled_snapshot.h"
 #include "shared/volumes/operation_copy.h"
 
 /* The limit of the CRDs. */

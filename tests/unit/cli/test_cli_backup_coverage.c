@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/volumes/backup_coverage.c: which PVCs count as backed up. */
+/* schedules/backup_coverage.c: which PVCs count as backed up. */
 #include "lib/scene.h"
 #include "lib/test.h"
 #include "runtime/cache_names.h"
-#include "shared/volumes/backup_coverage.h"
+#include "schedules/backup_coverage.h"
 
 /* Times are seconds since the epoch. The clock shows 50. */
 #define AT(s) "=1970-01-01T00:00:" #s "Z "

@@ -8,7 +8,7 @@
 
 #include "exports/backups/retention_wait.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/retention_change.h"
+#include "schedules/retention_change.h"
 
 #define EXPORT                                                                          \
     "e.kind=VolumeExport e.metadata.generation=5 e.spec.snapshotsToKeep=3 listed=true " \

@@ -3,7 +3,7 @@
 #pragma once
 #include "lib/scene.h"
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/expiry.h"
 
 /* The snapshot sN has the VolumeSnapshot vN. */

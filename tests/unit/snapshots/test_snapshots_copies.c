@@ -5,7 +5,7 @@
 #include "lib/test.h"
 #include "runtime/cache_names.h"
 #include "runtime/move_names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"

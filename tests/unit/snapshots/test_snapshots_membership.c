@@ -7,7 +7,7 @@
 
 #include "lib/fault.h"
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 #define CREATED(second) ".metadata.creationTimestamp=1970-01-01T00:00:0" #second "Z "
 #define MEMBER(key)                                                    \

@@ -8,7 +8,7 @@
 #include "lib/view_fixture.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/expiry.h"
 #include "snapshots/objects.h"

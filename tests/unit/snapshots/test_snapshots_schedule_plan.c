@@ -5,7 +5,7 @@
 #include "base/num.h"
 #include "chain/lineage.h"
 #include "lib/test.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
 

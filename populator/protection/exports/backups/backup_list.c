@@ -13,7 +13,7 @@
 #include "exports/drills/drill_record.h"
 #include "exports/transfer/object_lock.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/backup_coverage.h"
+#include "schedules/backup_coverage.h"
 
 #define NAME_SIZE 254
 

@@ -14,7 +14,7 @@
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/drills/drill_record.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 #define TEXT_SIZE 1000
 /* Kept short, because the status may list over a thousand backups. */

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "exports/transfer/bucket_calls.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 /* State kept between reconciles. When it is zero-initialised, a sync is due. */
 struct dc_ex_sync {

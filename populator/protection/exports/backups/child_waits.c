@@ -3,7 +3,7 @@
 #include "exports/backups/child_waits.h"
 
 #include "exports/bucket_layout.h"
-#include "shared/volumes/push_waits.h"
+#include "schedules/push_waits.h"
 
 static const json_t *get_ready_condition(const json_t *child)
 {

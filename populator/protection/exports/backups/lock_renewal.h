@@ -13,7 +13,7 @@
  */
 #pragma once
 #include "exports/transfer/bucket_calls.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 struct dc_ex_locked_backup {
     char name[DC_SCHEDULED_NAME_SIZE];

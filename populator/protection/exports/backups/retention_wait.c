@@ -4,7 +4,7 @@
 
 #include "exports/bucket_layout.h"
 #include "exports/controller.h"
-#include "shared/volumes/retention_change.h"
+#include "schedules/retention_change.h"
 
 #define WAIT_S (24 * 3600)
 

@@ -4,7 +4,7 @@
  *
  * status.appliedRetention has the rules in force. If the spec's rules are stricter and let
  * backups expire, status.pendingDeletion reports these. The rules then take effect after a day,
- * or once a user has confirmed them (shared/volumes/retention_change.h).
+ * or once a user has confirmed them (schedules/retention_change.h).
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

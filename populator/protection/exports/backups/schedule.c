@@ -30,10 +30,10 @@
 #include "kube/response_status.h"
 #include "runtime/names.h"
 #include "runtime/progress_tracker.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/push_waits.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 #include "shared/source_spec/backup_source.h"
-#include "shared/volumes/push_waits.h"
-#include "shared/volumes/snapshot_losses.h"
 
 /*
  * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned

@@ -26,7 +26,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 #include "workloads/vm_spec.h"
 
 /* Enough for one name of maximum length, or dozens of typical ones. */

@@ -8,7 +8,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "exports/reader/volume.h"
-#include "shared/volumes/push_waits.h"
+#include "schedules/push_waits.h"
 
 #define SLOW_ATTACH_S   120
 #define STALLED_QUEUE_S 3600

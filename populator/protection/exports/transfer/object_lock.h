@@ -9,7 +9,7 @@
  */
 #pragma once
 #include "exports/controller.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "shared/source_spec/source_spec.h"
 
 /* Returns the object lock's duration in seconds, or 0 if there is no lock. */

@@ -18,8 +18,8 @@
 #include "exports/manifests/related_objects.h"
 #include "exports/transfer/bucket_calls.h"
 #include "exports/transfer/object_lock.h"
-#include "runtime/schedule/scheduled_snapshot.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/scheduled_snapshot.h"
+#include "schedules/snapshot_losses.h"
 
 /*
  * Uploading the volumes can take hours, so ownership of the prefix is checked again before

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "runtime/names.h"
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 #include "snapshots/expiry.h"
 
 /* A snapshot that its schedule has just created is not a member yet. */

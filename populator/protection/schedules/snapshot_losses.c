@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/volumes/snapshot_losses.c - finds the losses of a WorkloadSnapshot in its status. */
-#include "shared/volumes/snapshot_losses.h"
+/* schedules/snapshot_losses.c - finds the losses of a WorkloadSnapshot in its status. */
+#include "schedules/snapshot_losses.h"
 
 #include <stdio.h>
 #include <string.h>

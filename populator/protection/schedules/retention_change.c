@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/volumes/retention_change.c - compares retention rules, and previews their effect. */
-#include "shared/volumes/retention_change.h"
+/* schedules/retention_change.c - compares retention rules, and previews their effect. */
+#include "schedules/retention_change.h"
 
 #include <inttypes.h>
 #include <stdio.h>

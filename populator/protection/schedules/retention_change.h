@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/volumes/retention_change.h - tells whether a scheduled export's retention has become
+ * schedules/retention_change.h - tells whether a scheduled export's retention has become
  * stricter, which backups that costs, and whether a user has confirmed it. Does no I/O.
  *
  * *Rules* have the form of status.appliedRetention: {"generation": N, "spec": {...}}.

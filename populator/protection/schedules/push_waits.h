@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/volumes/push_waits.h - the reasons for which a VolumeExport's running push waits. */
+/* schedules/push_waits.h - the reasons for which a VolumeExport's running push waits. */
 #pragma once
 #include "base/text/json.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/volumes/push_waits.c - reads from a VolumeExport why its push waits. */
-#include "shared/volumes/push_waits.h"
+/* schedules/push_waits.c - reads from a VolumeExport why its push waits. */
+#include "schedules/push_waits.h"
 
 #include "base/num.h"
 

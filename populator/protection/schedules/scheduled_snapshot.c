@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/scheduled_snapshot.c - names, membership and order of a schedule's
+ * schedules/scheduled_snapshot.c - names, membership and order of a schedule's
  * snapshots. The fields are defined in deploy/crds/workloadsnapshots.yaml.
  */
-#include "runtime/schedule/scheduled_snapshot.h"
+#include "schedules/scheduled_snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/volumes/backup_coverage.h - finds the last backup of each PVC in the status of the
+ * schedules/backup_coverage.h - finds the last backup of each PVC in the status of the
  * VolumeExports, for `decant protection` and for the metrics.
  */
 #pragma once

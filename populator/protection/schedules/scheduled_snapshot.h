@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/scheduled_snapshot.h - which WorkloadSnapshots belong to a schedule, their
+ * schedules/scheduled_snapshot.h - which WorkloadSnapshots belong to a schedule, their
  * order, and which are complete. Shared by the snapshot and export controllers.
  *
  * Anyone can copy a name or label, so membership is recorded in the snapshot's status.schedule,

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/volumes/backup_coverage.c - finds the last backup of each PVC.
+ * schedules/backup_coverage.c - finds the last backup of each PVC.
  *
  * The index maps a namespace and a PVC name to an array of backups. A schedule's backups do not
  * list all their volumes, but the last usable backup of each volume has it in lastCopyOf.
  */
-#include "shared/volumes/backup_coverage.h"
+#include "schedules/backup_coverage.h"
 
 #include "base/num.h"
 #include "base/time/retention.h"
@@ -13,7 +13,7 @@
 #include "runtime/cache_names.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/snapshot_losses.h"
+#include "schedules/snapshot_losses.h"
 
 static bool add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/volumes/snapshot_losses.h - applies chain/losses.h to WorkloadSnapshots, and converts
+ * schedules/snapshot_losses.h - applies chain/losses.h to WorkloadSnapshots, and converts
  * losses to and from the lists in the API.
  */
 #pragma once
