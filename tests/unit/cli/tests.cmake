@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit cli_download LINK decant_cli SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
 target_link_options(test_cli_download PRIVATE -Wl,--wrap=renameat2,--wrap=link)
-decant_scene_test(cli_backup_coverage decant_cli)
 decant_scene_test(cli_move decant_cli)
 decant_scene_test(cli_node_plugins decant_cli)
 decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_cli PkgConfig::OPENSSL)

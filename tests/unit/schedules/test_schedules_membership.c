@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_snapshots_membership.c - which snapshots a schedule owns, and their order. */
+/* test_schedules_membership.c - which snapshots a schedule owns, and their order. */
 #include "lib/scene.h"
 #include "lib/test.h"
 
