@@ -31,43 +31,42 @@ file(CONFIGURE OUTPUT crds.c @ONLY
     CONTENT "#include \"cli/doctor/check.h\"\n\nconst char cli_crds[] = {@crds@0};\n")
 
 decant_library(cli
-    SOURCES ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
-        features.c options.c shell_completion.c
-        backups/options.c
-        common/backup_names.c common/cluster_session.c common/content_type.c common/controller_lease.c
-        common/confirm.c common/confirm_retention.c
-        common/find_installation.c common/manifests.c common/missing_kind.c common/new_pvc.c
-        common/object_name.c common/preflight.c common/pvc_status.c common/stale_failure.c
-        common/storage_warnings.c common/text_output.c common/wait.c
+    SOURCES features.c options.c shell_completion.c
+        ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
+        common/backup_names.c common/cluster_session.c common/confirm.c common/confirm_retention.c
+        common/content_type.c common/controller_lease.c common/find_installation.c common/manifests.c
+        common/missing_kind.c common/new_pvc.c common/object_name.c common/preflight.c common/pvc_status.c
+        common/stale_failure.c common/storage_warnings.c common/text_output.c common/wait.c
         doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c doctor/check_kubelet_dir.c
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c doctor/check_sandbox.c
-        doctor/check_schedules.c doctor/check_snapshot_controller.c doctor/check_storage.c doctor/check_stuck_objects.c
-        doctor/check_views.c doctor/doctor.c doctor/findings.c doctor/namespace_user.c
-        doctor/observe_stuck_objects.c doctor/rollout_progress.c doctor/storage_traits.c
+        doctor/check_schedules.c doctor/check_snapshot_controller.c doctor/check_storage.c
+        doctor/check_stuck_objects.c doctor/check_views.c doctor/doctor.c doctor/findings.c
+        doctor/namespace_user.c doctor/observe_stuck_objects.c doctor/rollout_progress.c doctor/storage_traits.c
         doctor/class_test/checks.c doctor/class_test/class_test.c doctor/class_test/cleanup.c
         doctor/class_test/conclusions.c doctor/class_test/driver_snapshots.c doctor/class_test/duplicate_pv.c
         doctor/class_test/host_directory.c doctor/class_test/objects.c doctor/class_test/pods_and_commands.c
         doctor/class_test/refusals.c doctor/class_test/report.c doctor/class_test/second_attempt.c
         doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
         populate/clone.c populate/import.c populate/populate.c populate/retry.c populate/verify_content.c
+        protect/backups/options.c
         status/kept_volumes.c status/list_caches.c status/protection_watch.c status/status.c
         status/status_protection.c status/status_table.c
         transfer/gateway_client.c transfer/measure_archive.c transfer/port_forward.c transfer/upload.c
         transfer/upload_content.c transfer/upload_file.c transfer/upload_pvc.c
     LINK decant_base decant_net decant_copy decant_backup_manifests decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_feature(PROTECTION decant_cli
-    SOURCES backups/create_objects.c backups/delete.c backups/drill.c backups/extract_directory.c
-        backups/files.c backups/last_copies.c backups/list_from_status.c
-        backups/paused_deployment.c backups/pod_checks.c backups/recovered_vm.c
-        backups/list.c backups/prune.c backups/recover.c backups/recovered_claims.c
-        backups/rewrite_manifests.c backups/salvage.c backups/storage_classes.c backups/store.c
-        backups/verify.c backups/volume_export.c backups/volume_reader.c
-        protect/backup_now.c protect/change_schedule.c protect/hold.c protect/list_snapshots.c protect/move.c
-        protect/expiring_snapshots.c
-        protect/move_edits.c protect/move_in_parts.c
-        protect/move_warnings.c protect/operation.c protect/restore_changes.c
-        protect/restore_spec.c protect/schedule.c protect/schedule_options.c protect/snapshot_and_restore.c
-        protect/snapshot_spec.c protect/space_checks.c
+    SOURCES protect/backup_now.c protect/change_schedule.c protect/expiring_snapshots.c protect/hold.c
+        protect/list_snapshots.c protect/move.c protect/move_edits.c protect/move_in_parts.c
+        protect/move_warnings.c protect/operation.c protect/restore_changes.c protect/restore_spec.c
+        protect/schedule.c protect/schedule_options.c protect/snapshot_and_restore.c protect/snapshot_spec.c
+        protect/space_checks.c
+        protect/backups/create_objects.c protect/backups/delete.c protect/backups/drill.c
+        protect/backups/extract_directory.c protect/backups/files.c protect/backups/last_copies.c
+        protect/backups/list.c protect/backups/list_from_status.c protect/backups/paused_deployment.c
+        protect/backups/pod_checks.c protect/backups/prune.c protect/backups/recover.c
+        protect/backups/recovered_claims.c protect/backups/recovered_vm.c protect/backups/rewrite_manifests.c
+        protect/backups/salvage.c protect/backups/storage_classes.c protect/backups/store.c
+        protect/backups/verify.c protect/backups/volume_export.c protect/backups/volume_reader.c
         status/list_protection.c
         transfer/download.c transfer/download_clone.c transfer/download_export.c transfer/download_file.c
         transfer/download_format.c transfer/download_renewal.c

@@ -12,8 +12,8 @@
 
 #include "base/num.h"
 #include "base/program/built_features.h"
-#include "cli/backups/options.h"
 #include "cli/commands.h"
+#include "cli/protect/backups/options.h"
 #include "cli/transfer/measure_archive.h"
 #include "copy/options.h"
 

@@ -11,9 +11,9 @@
 
 #include "base/num.h"
 #include "base/program/startup.h"
-#include "cli/backups/options.h"
 #include "cli/commands.h"
 #include "cli/features.h"
+#include "cli/protect/backups/options.h"
 #include "copy/options.h"
 #include "copy/report.h"
 #include "copy/signals.h"

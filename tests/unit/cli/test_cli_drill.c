@@ -5,7 +5,7 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
-#include "cli/backups/drill.h"
+#include "cli/protect/backups/drill.h"
 
 #define BEFORE "2026-01-01T00:00:00Z "
 #define DURING "2026-01-02T00:00:09Z "

@@ -3,7 +3,7 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
-#include "cli/backups/recovered_claims.h"
+#include "cli/protect/backups/recovered_claims.h"
 #include "kube/vm_state.h"
 #include "runtime/storage/restored_claim.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_recovered_classes.c - the StorageClasses that `backups recover` chooses. */
 #include "backup_manifests/volumes.h"
-#include "cli/backups/storage_classes.h"
+#include "cli/protect/backups/storage_classes.h"
 #include "lib/scene.h"
 #include "lib/test.h"
 #include "runtime/move_names.h"

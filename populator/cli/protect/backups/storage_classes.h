@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/backups/storage_classes.h - chooses the StorageClasses of PVCs that are recovered
+ * from a backup.
+ */
+#pragma once
+
+#include "base/text/json.h"
+#include "cli/protect/backups/options.h"
+
+/*
+ * Set the StorageClass of each PVC, volumeClaimTemplate, spec.drill and spec.copy in
+ * `documents`. The order of preference is NEW of --storage-class OLD=NEW, a plain
+ * --storage-class NAME, the original StorageClass, and the cluster's default, for which a
+ * notice is printed.
+ *
+ * `classes` lists the cluster's StorageClasses, or is NULL if they are unknown. Fails with
+ * DC_BAD_INPUT if no object used an OLD.
+ */
+int backups_choose_classes(const struct dc_opt_list *given, const json_t *classes,
+                           json_t *documents, struct dc_err *err);
+
+/*
+ * Fail with DC_NOT_FOUND if the PVC's StorageClass is not in `classes`. The field cannot be
+ * corrected once the PVC exists.
+ */
+int backups_check_class(const json_t *claim, const json_t *classes, struct dc_err *err);

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/backups/volume_reader.c - the pipeline that reads one volume of a backup:
+ * download, hash, and optionally decompress.
+ */
+#include "cli/protect/backups/volume_reader.h"
+
+#include <string.h>
+
+#include "archive/unpack.h"
+#include "base/err.h"
+#include "base/num.h"
+#include "base/text/text.h"
+#include "chain/names.h"
+#include "compare/archive_check.h"
+#include "decode/decode.h"
+#include "filter/filter.h"
+#include "source/backup/table.h"
+
+#define BUFFER_BYTES DC_MIB
+#define UNPACK_BYTES (32 * DC_MIB)
+#define GZIP_MAGIC   "\x1f\x8b"
+
+static void ignore_wake(void *arg)
+{
+    (void)arg; /* The reader polls again after every event loop iteration. */
+}
+
+static int open_volume(struct backups_store *store, const struct dc_backup *b,
+                       const json_t *volume, enum dc_table_use table_use,
+                       struct backups_volume *ret, struct dc_err *err)
+{
+    const struct dc_waker waker = {.wake = ignore_wake};
+    struct dc_source_spec spec = store->credentials.spec;
+    struct dc_source_options options;
+    struct dc_source *source = NULL;
+    const json_t *import = json_object_get(volume, "import");
+    dc_autobuf struct dc_buf path = DC_BUF(8192);
+
+    *ret = (struct backups_volume){.store = store};
+    if (dc_starts_with(store->url, "http"))
+        (void)dc_buf_add_escaped(&path, b->name, "");
+    else
+        (void)dc_buf_adds(&path, b->name);
+    if (!dc_buf_addf(&path, "/%s%s", dc_json_text_or_empty(volume, "object"),
+                     backups_get_version_query(store, volume)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
+    /*
+     * A backup from `decant push` needs no separate checksum: its index has one for itself and
+     * for each block.
+     */
+    if (!b->is_pushed && dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"),
+                                           ret->checksum, err) != 0) {
+        err->kind = DC_CORRUPT;
+        return dc_wrap(err, "its checksum in the manifests");
+    }
+    dc_autofree char *url = dc_chain_object_url(store->url, path.data, err);
+    spec.url = url;
+    spec.key = b->encrypted ? spec.key : NULL;
+    dc_source_options_default(&options);
+    options.table_use = table_use;
+    options.checksum = b->is_pushed ? NULL : ret->checksum;
+    if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
+        return -1;
+    ret->source = source;
+    ret->top = &source->st;
+    if (!b->encrypted && !b->is_pushed &&
+        dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
+        return -1;
+    ret->top = ret->digest ? ret->digest : ret->top;
+
+    return 0;
+}
+
+int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
+                        const json_t *volume, struct backups_volume *ret, struct dc_err *err)
+{
+    return open_volume(store, b, volume, DC_TABLE_USE_NONE, ret, err);
+}
+
+void backups_volume_close(struct backups_volume *v)
+{
+    dc_stage_close(v->top);
+    free(v->buffer);
+    *v = (struct backups_volume){0};
+}
+
+/* Handle a pull that returned no data. Returns 0 if the caller should pull again. */
+static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct dc_err *err)
+{
+    if (got == DC_PULL_WAIT)
+        return dc_store_step(v->store->objects, true, err);
+    /* The bucket could be listed, so an object of the backup is missing. */
+    if (err->kind == DC_NOT_FOUND)
+        err->kind = DC_CORRUPT;
+    return -1;
+}
+
+static int find_compression(struct backups_volume *v, const char **ret, struct dc_err *err)
+{
+    const void *head = NULL;
+    enum dc_pull got;
+    size_t len = 0;
+
+    if (dc_filter_peek_open(v->top, strlen(GZIP_MAGIC), &v->top, err) != 0)
+        return -1;
+    while ((got = dc_filter_peek_head(v->top, &head, &len, err)) != DC_PULL_SPAN)
+        if (await_bytes(v, got, err) != 0)
+            return -1;
+    *ret = len >= strlen(GZIP_MAGIC) && memcmp(head, GZIP_MAGIC, strlen(GZIP_MAGIC)) == 0
+               ? "gzip"
+               : "zstd";
+    return 0;
+}
+
+int backups_volume_unpack(struct backups_volume *v, struct dc_err *err)
+{
+    const struct dc_decode_options options = {
+        .memory_bytes = UNPACK_BYTES, .loop = v->store->loop, .waker.wake = ignore_wake};
+    const char *compression;
+
+    if (find_compression(v, &compression, err) != 0)
+        return -1;
+    return dc_decode_open(v->top, dc_decode_find(compression), &options, &v->top, err);
+}
+
+static int compare_checksum(const struct backups_volume *v, struct dc_err *err)
+{
+    char is[DC_DIGEST_TEXT];
+
+    if (!v->digest || v->source->digest[0]) /* The source has verified it. */
+        return 0;
+    if (dc_filter_digest_text(v->digest, 0, is, err) != 0)
+        return -1;
+    if (strcmp(is, v->checksum) == 0)
+        return 0;
+    return dc_fail(err, DC_CORRUPT, 0, "it has the checksum %s; the manifests expect %s", is,
+                   v->checksum);
+}
+
+int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
+{
+    struct backups_volume *v = arg;
+    struct dc_span span = {0};
+    enum dc_pull got = DC_PULL_END;
+
+    if (!v->buffer)
+        v->buffer = malloc(BUFFER_BYTES);
+    if (!v->buffer)
+        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
+    while (!v->ended) {
+        span = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
+        got = dc_stage_pull(v->top, &span, err);
+        if (got == DC_PULL_SPAN)
+            break;
+        v->ended = got == DC_PULL_END;
+        if ((v->ended ? compare_checksum(v, err) : await_bytes(v, got, err)) != 0)
+            return -1;
+    }
+    *ret = v->buffer;
+    *ret_len = got == DC_PULL_SPAN ? (size_t)span.len : 0;
+    if (got == DC_PULL_SPAN && span.kind == DC_SPAN_ZERO)
+        memset(v->buffer, 0, *ret_len);
+    v->bytes += *ret_len;
+    return 0;
+}
+
+int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err)
+{
+    const char *data;
+    size_t len;
+
+    while (!v->ended)
+        if (backups_volume_read(v, &data, &len, err) != 0)
+            return -1;
+    return 0;
+}
+
+int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
+                          const json_t *volume, uint64_t *bytes, struct dc_err *err)
+{
+    DC_AUTO(backups_volume_close) struct backups_volume v = {0};
+
+    if (backups_volume_open(store, b, volume, &v, err) != 0 ||
+        backups_volume_read_rest(&v, err) != 0)
+        return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+    *bytes += v.bytes;
+    return 0;
+}
+
+/* --- The table --- */
+
+/* Sets *problem if the volume has no valid table. Fails only if that may change on a retry. */
+static int load_table(struct backups_volume *v, struct dc_table_copy *copy,
+                      bool *ret_lists_files, struct dc_err *problem, struct dc_err *err)
+{
+    const struct dc_backup_table *t = NULL;
+    enum dc_pull got = DC_PULL_SPAN;
+
+    while (v->source->table && !(t = dc_source_find_table(v->source, true)))
+        if (await_bytes(v, DC_PULL_WAIT, err) != 0)
+            return -1;
+    if (!t || t->state == DC_TABLE_MISSING) {
+        (void)dc_fail(problem, DC_NOT_FOUND, 0, "it has no table of files");
+        return 0;
+    }
+    *problem = t->problem;
+    while (t->state == DC_TABLE_PRESENT && got != DC_PULL_END && got != DC_PULL_FAIL) {
+        got = dc_table_copy_load(copy, v->source, problem);
+        if (got == DC_PULL_WAIT && await_bytes(v, got, err) != 0)
+            return -1;
+    }
+    if (got == DC_PULL_END && dc_table_copy_validate(copy, problem) == 0) {
+        *ret_lists_files = t->head.sections[DC_TABLE_FILES].len > 0;
+        if (!*ret_lists_files && t->head.record.kind == DC_BACKUP_FILES)
+            (void)dc_fail(problem, DC_UNSUPPORTED, 0,
+                          "it has too many files for a table to list");
+    }
+    if (problem->kind == DC_OK || problem->kind == DC_EXHAUSTED ||
+        !dc_err_is_temporary(problem))
+        return 0;
+    *err = *problem;
+    return -1;
+}
+
+static int compare_with_table(struct backups_volume *v, const char *key, struct dc_err *problem,
+                              struct dc_err *err)
+{
+    const struct unpack_input input = {.next = backups_volume_read, .arg = v};
+    DC_AUTO(dc_table_copy_done) struct dc_table_copy table;
+    const char *spill_dir = getenv("TMPDIR"), *compression;
+    bool lists_files = false;
+
+    dc_table_copy_init(&table, spill_dir && spill_dir[0] ? spill_dir : NULL, key);
+    /* The table can only be found once the source has delivered data. */
+    if (find_compression(v, &compression, err) != 0 ||
+        load_table(v, &table, &lists_files, problem, err) != 0)
+        return -1;
+    if (!lists_files)
+        return 0;
+    return backups_volume_unpack(v, err) == 0 ? dc_archive_check_run(&table, &input, err) : -1;
+}
+
+int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
+                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
+                           struct dc_err *err)
+{
+    DC_AUTO(backups_volume_close) struct backups_volume v = {0};
+
+    if (open_volume(store, b, volume, DC_TABLE_USE_WHOLE, &v, err) != 0 ||
+        compare_with_table(&v, b->encrypted ? store->credentials.spec.key : NULL, table_problem,
+                           err) != 0 ||
+        backups_volume_read_rest(&v, err) != 0)
+        return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+    *bytes += v.source->table ? v.source->pulled : v.bytes;
+    return 0;
+}

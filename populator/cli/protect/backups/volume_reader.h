@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/backups/volume_reader.h - reads one volume of a backup as an Import would, and
+ * verifies its checksums. All calls block.
+ */
+#pragma once
+#include "base/crypto/digest.h"
+#include "cli/protect/backups/store.h"
+#include "decant/stage.h"
+
+struct backups_volume {
+    struct backups_store *store;
+    struct dc_stage *top;
+    struct dc_source *source; /* The first stage, which `top` owns. */
+    /*
+     * Hashes the stored bytes. NULL for encrypted and pushed backups, which the source stage
+     * verifies itself.
+     */
+    struct dc_stage *digest;
+
+    char checksum[DC_DIGEST_TEXT];
+    char *buffer;
+    bool ended;
+    uint64_t bytes; /* Bytes returned to the caller so far. */
+};
+
+/*
+ * Open `volume`, an entry of backups_manifests.volumes. *ret must be closed even after a
+ * failure.
+ */
+int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
+                        const json_t *volume, struct backups_volume *ret, struct dc_err *err);
+/* Close the volume. `v` may be zeroed. */
+void backups_volume_close(struct backups_volume *v);
+
+/* Make reads return the decompressed disk image or tar archive. Call before the first read. */
+int backups_volume_unpack(struct backups_volume *v, struct dc_err *err);
+/*
+ * Read callback for struct unpack_input; `arg` is a struct backups_volume. Verifies the
+ * checksum before it reports the end of the data. Fails with DC_CORRUPT if an object is damaged
+ * or missing.
+ */
+int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
+int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err);
+
+/* Read the whole volume to verify it, and add the number of bytes read to *bytes. */
+int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
+                          const json_t *volume, uint64_t *bytes, struct dc_err *err);
+/*
+ * Like backups_volume_verify(), but also compare the archive's entries with the volume's table.
+ * A table that is missing or unusable is not damage, and is described in *table_problem.
+ */
+int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
+                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
+                           struct dc_err *err);
