@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/expiring_snapshots.h - the snapshots that a lower --keep would delete. */
+/*
+ * cli/protect/schedules/expiring_snapshots.h - the snapshots that a lower --keep would delete.
+ */
 #pragma once
 #include "cli/common/cluster_session.h"
 

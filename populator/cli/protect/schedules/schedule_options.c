@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/schedule_options.c - the name, --cron and --include of a schedule. */
-#include "cli/protect/schedule_options.h"
+/* cli/protect/schedules/schedule_options.c - the name, --cron and --include of a schedule. */
+#include "cli/protect/schedules/schedule_options.h"
 
 #include <string.h>
 #include <strings.h>

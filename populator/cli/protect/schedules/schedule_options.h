@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/schedule_options.h - the name, --cron and --include of a schedule. */
+/* cli/protect/schedules/schedule_options.h - the name, --cron and --include of a schedule. */
 #pragma once
 #include "cli/common/cluster_session.h"
 

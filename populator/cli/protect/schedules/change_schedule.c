@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/change_schedule.c - decant schedule NAME: changes, suspends, resumes or removes
- * an existing schedule.
+ * cli/protect/schedules/change_schedule.c - decant schedule NAME: changes, suspends, resumes or
+ * removes an existing schedule.
  */
-#include "cli/protect/change_schedule.h"
+#include "cli/protect/schedules/change_schedule.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,8 +16,8 @@
 #include "cli/common/confirm_retention.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
-#include "cli/protect/expiring_snapshots.h"
-#include "cli/protect/schedule_options.h"
+#include "cli/protect/schedules/expiring_snapshots.h"
+#include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/change_schedule.h - changes, suspends, resumes or removes an existing schedule.
+ * cli/protect/schedules/change_schedule.h - changes, suspends, resumes or removes an existing
+ * schedule.
  */
 #pragma once
 #include "cli/commands.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/hold.c - decant hold: protects a snapshot or backup from deletion, through
- * spec.hold of a WorkloadSnapshot or spec.holds of a VolumeExport.
+ * cli/protect/schedules/hold.c - decant hold: protects a snapshot or backup from deletion,
+ * through spec.hold of a WorkloadSnapshot or spec.holds of a VolumeExport.
  */
 #include "cli/commands.h"
 

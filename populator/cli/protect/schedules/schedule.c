@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and its
- * VolumeExport.
+ * cli/protect/schedules/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and
+ * its VolumeExport.
  */
-#include "cli/protect/schedule.h"
+#include "cli/protect/schedules/schedule.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -20,8 +20,8 @@
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
-#include "cli/protect/change_schedule.h"
-#include "cli/protect/schedule_options.h"
+#include "cli/protect/schedules/change_schedule.h"
+#include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/backup_now.c - decant backup: sets spec.backupRequest of a scheduled
+ * cli/protect/schedules/backup_now.c - decant backup: sets spec.backupRequest of a scheduled
  * WorkloadSnapshot, and waits until the new snapshot is stored. With --to, it sets up that
  * schedule first.
  */
@@ -16,10 +16,10 @@
 #include "chain/manifests_header.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
-#include "cli/protect/change_schedule.h"
 #include "cli/protect/operation.h"
-#include "cli/protect/schedule.h"
-#include "cli/protect/schedule_options.h"
+#include "cli/protect/schedules/change_schedule.h"
+#include "cli/protect/schedules/schedule.h"
+#include "cli/protect/schedules/schedule_options.h"
 #include "kube/object.h"
 #include "schedules/push_waits.h"
 #include "schedules/scheduled_snapshot.h"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/expiring_snapshots.c - the snapshots that a lower --keep would delete. */
-#include "cli/protect/expiring_snapshots.h"
+/*
+ * cli/protect/schedules/expiring_snapshots.c - the snapshots that a lower --keep would delete.
+ */
+#include "cli/protect/schedules/expiring_snapshots.h"
 
 #include <stdlib.h>
 

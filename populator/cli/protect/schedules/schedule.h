@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/schedule.h - sets up a schedule and its export, for decant schedule and backup.
+ * cli/protect/schedules/schedule.h - sets up a schedule and its export, for decant schedule and
+ * backup.
  */
 #pragma once
 #include "cli/common/cluster_session.h"
