@@ -14,7 +14,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
-#include "cli/protect/move_in_parts.h"
+#include "cli/protect/restores/move_in_parts.h"
 #include "kube/object.h"
 #include "runtime/move_names.h"
 #include "runtime/progress_state.h"

@@ -2,7 +2,7 @@
 /* test_cli_move.c - what decant move checks before a move, and prints after it. */
 #include <string.h>
 
-#include "cli/protect/move_edits.h"
+#include "cli/protect/restores/move_edits.h"
 #include "cli/protect/space_checks.h"
 #include "lib/scene.h"
 #include "lib/test.h"

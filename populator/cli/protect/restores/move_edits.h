@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_edits.h - prints the edits that manifests need after a move. */
+/* cli/protect/restores/move_edits.h - prints the edits that manifests need after a move. */
 #pragma once
 #include <stdio.h>
 

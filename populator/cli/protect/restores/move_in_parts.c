@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_in_parts.c - what happens before and after each part of a move. */
-#include "cli/protect/move_in_parts.h"
+/* cli/protect/restores/move_in_parts.c - what happens before and after each part of a move. */
+#include "cli/protect/restores/move_in_parts.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/move.c - decant move: runs the controller's checks on what the user may read,
- * creates a WorkloadRestore with spec.move, and prints the edits that manifests need.
+ * cli/protect/restores/move.c - decant move: runs the controller's checks on what the user may
+ * read, creates a WorkloadRestore with spec.move, and prints the edits that manifests need.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,10 +10,10 @@
 #include "cli/commands.h"
 #include "cli/common/confirm.h"
 #include "cli/common/preflight.h"
-#include "cli/protect/move_edits.h"
-#include "cli/protect/move_in_parts.h"
-#include "cli/protect/move_warnings.h"
 #include "cli/protect/operation.h"
+#include "cli/protect/restores/move_edits.h"
+#include "cli/protect/restores/move_in_parts.h"
+#include "cli/protect/restores/move_warnings.h"
 #include "cli/protect/space_checks.h"
 #include "kube/object.h"
 #include "runtime/names.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/restore_changes.c - tells the user what a restore is about to do. */
+/* cli/protect/restores/restore_changes.c - tells the user what a restore is about to do. */
 #include "cli/protect/operation.h"
 
 #include "base/num.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_warnings.h - warns about what delays a move, and about what it affects. */
+/*
+ * cli/protect/restores/move_warnings.h - warns about what delays a move, and about what it
+ * affects.
+ */
 #pragma once
 #include "cli/common/cluster_session.h"
 #include "restores/sources.h"

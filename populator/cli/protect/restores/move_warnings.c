@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_warnings.c - warns about what delays a move, and about what it affects. */
-#include "cli/protect/move_warnings.h"
+/*
+ * cli/protect/restores/move_warnings.c - warns about what delays a move, and about what it
+ * affects.
+ */
+#include "cli/protect/restores/move_warnings.h"
 
 #include "base/text/text_list.h"
 #include "cli/common/wait.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/move_edits.c - prints the edits that manifests need after a move. */
-#include "cli/protect/move_edits.h"
+/* cli/protect/restores/move_edits.c - prints the edits that manifests need after a move. */
+#include "cli/protect/restores/move_edits.h"
 
 #include "decant/cleanup.h"
 #include "kube/object.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/restore_spec.c - finds the backup, workload and PVCs that a command refers to. */
+/*
+ * cli/protect/restores/restore_spec.c - finds the backup, workload and PVCs that a command
+ * refers to.
+ */
 #include "cli/protect/operation.h"
 
 #include <string.h>

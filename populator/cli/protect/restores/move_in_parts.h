@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/move_in_parts.h - continues and undoes a partial move.
+ * cli/protect/restores/move_in_parts.h - continues and undoes a partial move.
  *
  * The controller omits the PVCs that are moved (restores/repeats.h), so the same command
  * continues such a move. Each part has its own WorkloadRestore and undo snapshot.
