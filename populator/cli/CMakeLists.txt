@@ -55,8 +55,7 @@ decant_library(cli
         transfer/upload_content.c transfer/upload_file.c transfer/upload_pvc.c
     LINK decant_base decant_net decant_copy decant_backup_manifests decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_feature(PROTECTION decant_cli
-    SOURCES protect/list_snapshots.c protect/operation.c protect/snapshot_and_restore.c protect/snapshot_spec.c
-        protect/space_checks.c
+    SOURCES protect/new_object.c protect/operation.c protect/space_checks.c
         protect/backups/create_objects.c protect/backups/delete.c protect/backups/drill.c
         protect/backups/extract_directory.c protect/backups/files.c protect/backups/last_copies.c
         protect/backups/list.c protect/backups/list_from_status.c protect/backups/paused_deployment.c
@@ -65,10 +64,12 @@ decant_feature(PROTECTION decant_cli
         protect/backups/salvage.c protect/backups/storage_classes.c protect/backups/store.c
         protect/backups/verify.c protect/backups/volume_export.c protect/backups/volume_reader.c
         protect/restores/move.c protect/restores/move_edits.c protect/restores/move_in_parts.c
-        protect/restores/move_warnings.c protect/restores/restore_changes.c protect/restores/restore_spec.c
+        protect/restores/move_warnings.c protect/restores/restore.c protect/restores/restore_changes.c
+        protect/restores/restore_spec.c
         protect/schedules/backup_now.c protect/schedules/change_schedule.c
         protect/schedules/expiring_snapshots.c protect/schedules/hold.c protect/schedules/schedule.c
         protect/schedules/schedule_options.c
+        protect/snapshots/list_snapshots.c protect/snapshots/snapshot.c protect/snapshots/snapshot_spec.c
         status/list_protection.c
         transfer/download.c transfer/download_clone.c transfer/download_export.c transfer/download_file.c
         transfer/download_format.c transfer/download_renewal.c

@@ -18,7 +18,7 @@
 #include "cli/common/preflight.h"
 #include "cli/protect/schedules/expiring_snapshots.h"
 #include "cli/protect/schedules/schedule_options.h"
-#include "cli/protect/snapshot_spec.h"
+#include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
 #include "schedules/scheduled_snapshot.h"

@@ -22,7 +22,7 @@
 #include "cli/common/storage_warnings.h"
 #include "cli/protect/schedules/change_schedule.h"
 #include "cli/protect/schedules/schedule_options.h"
-#include "cli/protect/snapshot_spec.h"
+#include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
 #include "schedules/snapshot_losses.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/snapshot_spec.h - what decant snapshot, schedule and backup have in common. */
+/*
+ * cli/protect/snapshots/snapshot_spec.h - what decant snapshot, schedule and backup have in
+ * common.
+ */
 #pragma once
 #include "cli/common/cluster_session.h"
 

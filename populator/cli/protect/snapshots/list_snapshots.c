@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/list_snapshots.c - decant snapshots: lists workload snapshots, and whether they
- * can be restored.
+ * cli/protect/snapshots/list_snapshots.c - decant snapshots: lists workload snapshots, and
+ * whether they can be restored.
  *
  * The fields are defined in deploy/crds/workloadsnapshots.yaml.
  */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect/snapshot_spec.c - the source of a snapshot, and the options of --stop. */
-#include "cli/protect/snapshot_spec.h"
+/*
+ * cli/protect/snapshots/snapshot_spec.c - the source of a snapshot, and the options of --stop.
+ */
+#include "cli/protect/snapshots/snapshot_spec.h"
 
 #include "base/err.h"
 #include "cli/commands.h"

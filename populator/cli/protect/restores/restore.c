@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/snapshot_and_restore.c - decant snapshot, restore and undo: create a
- * WorkloadSnapshot or WorkloadRestore, and wait for it.
+ * cli/protect/restores/restore.c - decant restore and undo: create a WorkloadRestore, and wait
+ * for it.
  */
 #include "cli/commands.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/err.h"
 #include "base/num.h"
@@ -17,54 +16,16 @@
 #include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
+#include "cli/protect/new_object.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/restores/move_in_parts.h"
-#include "cli/protect/snapshot_spec.h"
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "restores/sources.h"
 #include "schedules/scheduled_snapshot.h"
 
-/* --- Building the manifests --- */
-
-#define NAME_SIZE 254
-
-/* Append a UTC timestamp, as in "db-20260131-120000", so that names sort chronologically. */
-static const char *make_timestamped_name(const char *from, int64_t now_ms, char ret[NAME_SIZE])
-{
-    const time_t now = (time_t)(now_ms / 1000);
-    char text[32] = "";
-    struct tm tm;
-
-    if (gmtime_r(&now, &tm))
-        (void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", &tm);
-    (void)snprintf(ret, NAME_SIZE, "%.200s-%s", from, text);
-    return ret;
-}
-
-static json_t *make_object(enum dc_kube_kind kind, const char *ns, const char *name,
-                           json_t *spec)
-{
-    const struct dc_kube_resource *r = dc_kube_resource(kind);
-
-    return json_pack("{ss ss s{ss ss} so}", "apiVersion", r->api_version, "kind", r->kind,
-                     "metadata", "name", name, "namespace", ns, "spec", spec);
-}
-
-json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source,
-                          int64_t now_ms)
-{
-    char text[NAME_SIZE];
-
-    return make_object(
-        DC_KUBE_WORKLOADSNAPSHOT, ns,
-        name
-            ? name
-            : make_timestamped_name(
-                  dc_json_str(source, "name") ? dc_json_str(source, "name") : ns, now_ms, text),
-        json_pack("{sO}", "source", source));
-}
+/* --- Building the manifest --- */
 
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms)
@@ -72,7 +33,7 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
     static const char *const policies[] = {
         [CLI_UNDO_REQUIRED] = "Required", [CLI_UNDO_NEVER] = "Never"};
     json_t *undo = policies[r->undo] ? json_pack("{ss}", "policy", policies[r->undo]) : NULL;
-    char text[NAME_SIZE];
+    char text[CLI_NEW_NAME_SIZE];
 
     dc_autojson json_t *spec = json_pack(
         "{so* sO* ss* ss ss*}", "undo", undo, "target", target, "snapshotName",
@@ -81,50 +42,13 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 
     if (r->spec && json_object_update(spec, r->spec) != 0)
         return NULL;
-    return make_object(DC_KUBE_WORKLOADRESTORE, ns,
-                       r->name ? r->name : make_timestamped_name(r->snapshot, now_ms, text),
-                       dc_steal(spec));
+    return cli_make_object(DC_KUBE_WORKLOADRESTORE, ns,
+                           r->name ? r->name
+                                   : cli_make_timestamped_name(r->snapshot, now_ms, text),
+                           dc_steal(spec));
 }
 
 /* --- The commands --- */
-
-/* In a cluster without snapshots, the controller fails before it looks for the PVC. */
-static void report_missing_pvc(struct cli_session *s, const json_t *source)
-{
-    struct dc_err missing = {0};
-
-    if (!s->settings->stop && dc_json_text_is(source, "kind", "PersistentVolumeClaim") &&
-        cli_require_object(s, DC_KUBE_PVC, dc_json_str(source, "name"), &missing) != 0 &&
-        cli_lacks_snapshot_classes(s))
-        cli_notify(s, "%s", missing.msg);
-}
-
-enum copy_exit cli_snapshot(const struct cli_settings *settings)
-{
-    struct cli_operation p = {
-        .settings = settings, .kind = DC_KUBE_WORKLOADSNAPSHOT, .condition = "Ready"};
-    dc_autojson json_t *spec = NULL;
-    struct dc_err err = {0};
-    bool failed = false;
-
-    if (cli_make_snapshot_spec(settings, &spec, &err) != 0 ||
-        cli_set_accepted_losses(settings, NULL, spec, &err) != 0) {
-        fprintf(stderr, "decant snapshot: %s\n", err.msg);
-        return COPY_EXIT_USAGE;
-    }
-    if (cli_session_open(&p.session, settings, &err) == 0 &&
-        !cli_operation_join(&p, &failed, &err) && cli_check_stop(&p.session, spec, &err) == 0) {
-        dc_autojson json_t *snapshot = cli_snapshot_make(
-            p.session.ns, settings->name, json_object_get(spec, "source"), dc_clock_wall_ms());
-
-        (void)cli_operation_create(
-            &p, json_object_set(snapshot, "spec", spec) == 0 ? dc_steal(snapshot) : NULL,
-            &failed, &err);
-        if (failed && !p.has_succeeded && err.kind == DC_OK)
-            report_missing_pvc(&p.session, json_object_get(spec, "source"));
-    }
-    return cli_operation_end(&p, failed, &err);
-}
 
 /* With --dry-run, the user would not see that the controller rejects the StorageClass. */
 static void warn_of_block_volumes(struct cli_session *s, const json_t *snapshot,
@@ -331,12 +255,12 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
  * Shorten the undo snapshot's name "RESTORE-undo-ID" to "WORKLOAD-undo-ID". Otherwise each undo
  * of an undo would get a longer name.
  */
-static const char *shorten_undo_name(const json_t *snapshot, char ret[NAME_SIZE])
+static const char *shorten_undo_name(const json_t *snapshot, char ret[CLI_NEW_NAME_SIZE])
 {
     const char *workload = dc_json_str(snapshot, "spec.source.name");
     const char *id = strrchr(dc_name(snapshot), '-');
 
-    (void)snprintf(ret, NAME_SIZE, "%.180s-undo%.9s", workload ? workload : "pvcs",
+    (void)snprintf(ret, CLI_NEW_NAME_SIZE, "%.180s-undo%.9s", workload ? workload : "pvcs",
                    id ? id : "");
     return ret;
 }
@@ -359,7 +283,7 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
     if (snapshot && !spec)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore");
     if (spec && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
-        char stem[NAME_SIZE];
+        char stem[CLI_NEW_NAME_SIZE];
         const struct cli_restore r = {.name = settings->name,
                                       .snapshot = shorten_undo_name(snapshot, stem),
                                       .stop_target = settings->stop,
