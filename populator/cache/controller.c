@@ -250,7 +250,7 @@ static void expire_spare_rejections(struct dc_view *view, struct dc_outcome *out
 
 /*
  * Flag the spares that the agents have not confirmed as unused, so that they are not deleted.
- * The populator queries the agents; see claims/history/used_spares.h.
+ * The populator queries the agents; see claims/handovers/used_spares.h.
  */
 static void flag_possibly_used_spares(struct dc_view *view, struct dc_cache_observation *s,
                                       struct dc_outcome *out)

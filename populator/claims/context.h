@@ -31,7 +31,7 @@ struct dc_probes {
 
 /*
  * The state of asking the agents which PVs have been bound to users' PVCs. See
- * claims/history/handover_queries.h.
+ * claims/handovers/handover_queries.h.
  */
 struct dc_handover_queries {
     /* Both contain every query. The list is in the order of the queries' numbers. */

@@ -17,7 +17,7 @@
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
 #include "claims/apply/zeroing.h"
-#include "claims/history/handovers.h"
+#include "claims/handovers/handovers.h"
 #include "claims/sources/imports.h"
 #include "claims/sources/probe.h"
 #include "claims/sources/probe_pods.h"

@@ -20,7 +20,7 @@
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
-#include "claims/history/handovers.h"
+#include "claims/handovers/handovers.h"
 #include "decant/log.h"
 #include "runtime/cdi_names.h"
 #include "runtime/storage/destroy.h"

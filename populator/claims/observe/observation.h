@@ -116,7 +116,7 @@ struct dc_observation {
     /* The alias PV, through which a worker pod mounts the source's storage. */
     const json_t *second_volume;
     const json_t *class; /* The StorageClass in which the PV is provisioned. */
-    /* An agent's record that the PV went to a user. See claims/history/handovers.h. */
+    /* An agent's record that the PV went to a user. See claims/handovers/handovers.h. */
     const struct dc_handover *handover;
     /* An unrelated PV that was bound by accident, and is being given back. */
     const json_t *returned;

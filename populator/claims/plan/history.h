@@ -2,8 +2,8 @@
 /*
  * plan/history.h - decides from the agents' records whether a PV has ever reached a user.
  *
- * claims/history/handovers.h explains the records. Queries about them are numbered from 1, and
- * each agent answers them in order, so one number describes how far an agent has come.
+ * claims/handovers/handovers.h explains the records. Queries about them are numbered from 1,
+ * and each agent answers them in order, so one number describes how far an agent has come.
  */
 #pragma once
 #include "plan/observed.h"

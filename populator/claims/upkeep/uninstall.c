@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "claims/history/used_spares.h"
+#include "claims/handovers/used_spares.h"
 #include "claims/sources/probe_pods.h"
 #include "claims/upkeep/proxy_pvcs.h"
 #include "claims/upkeep/read_locks.h"

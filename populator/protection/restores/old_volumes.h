@@ -5,7 +5,7 @@
  * An old PV belongs to the restore's undo snapshot, a WorkloadSnapshot with spec.undo that
  * lists PVs in place of VolumeSnapshots. That link is an annotation of the PV, which users
  * cannot edit. When the undo snapshot is deleted, the PV is marked as given up, and
- * claims/history/replaced_volumes.h decides whether it may be freed.
+ * claims/handovers/replaced_volumes.h decides whether it may be freed.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

@@ -123,7 +123,7 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
 }
 
 /*
- * claims/history/released_volumes.c deletes a retained scratch volume if its storage is
+ * claims/handovers/released_volumes.c deletes a retained scratch volume if its storage is
  * private.
  */
 static bool can_be_cleaned_up(struct dc_view *view, const json_t *class,

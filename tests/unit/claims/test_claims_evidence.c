@@ -6,7 +6,7 @@
 #include "claims/apply/apply.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
-#include "claims/history/handovers.h"
+#include "claims/handovers/handovers.h"
 #include "observe/proxy_claim.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"

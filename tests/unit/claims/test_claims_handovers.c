@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "claims/apply/temporary_pvc.h"
-#include "claims/history/handover_queries.h"
-#include "claims/history/handovers.h"
-#include "claims/history/released_volumes.h"
-#include "claims/history/used_spares.h"
+#include "claims/handovers/handover_queries.h"
+#include "claims/handovers/handovers.h"
+#include "claims/handovers/released_volumes.h"
+#include "claims/handovers/used_spares.h"
 #include "lib/test.h"
 #include "observe_fixture.h"
 #include "runtime/storage/private_storage.h"

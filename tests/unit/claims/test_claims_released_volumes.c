@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_claims_released_volumes.c - which Released PVs are deleted, and which are reported. */
-#include "claims/history/handover_queries.h"
-#include "claims/history/released_volumes.h"
+#include "claims/handovers/handover_queries.h"
+#include "claims/handovers/released_volumes.h"
 #include "lib/scene.h"
 #include "lib/test.h"
 #include "runtime/storage/private_storage.h"

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "claims/history/handover_queries.h"
-#include "claims/history/replaced_volumes.h"
-#include "claims/history/reused_volumes.h"
+#include "claims/handovers/handover_queries.h"
+#include "claims/handovers/replaced_volumes.h"
+#include "claims/handovers/reused_volumes.h"
 #include "lib/scene.h"
 #include "lib/test.h"
 #include "lib/view_fixture.h"

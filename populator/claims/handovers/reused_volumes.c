@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/history/reused_volumes.c - records the reuse of a replaced PV with two agents. */
-#include "claims/history/reused_volumes.h"
+/* claims/handovers/reused_volumes.c - records the reuse of a replaced PV with two agents. */
+#include "claims/handovers/reused_volumes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/num.h"
-#include "claims/history/handover_queries.h"
+#include "claims/handovers/handover_queries.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/handovers.h - remembers outside etcd that a volume has gone to a user.
+ * claims/handovers/handovers.h - remembers outside etcd that a volume has gone to a user.
  *
  * After etcd is restored from a backup, the API shows such a volume as unfinished, as a spare
  * or as a free static volume. So before each rebind two agents record the handover on their

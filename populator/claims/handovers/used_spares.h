@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/used_spares.h - removes pre-populated volumes (spares) from the cache if a
+ * claims/handovers/used_spares.h - removes pre-populated volumes (spares) from the cache if a
  * user already has them, as can happen after an etcd restore. See handovers.h.
  */
 #pragma once

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/handover_queries.h - asks all agents whether they have recorded that a PV was
- * bound to a user's PVC (a handover; see claims/history/handovers.h).
+ * claims/handovers/handover_queries.h - asks all agents whether they have recorded that a PV
+ * was bound to a user's PVC (a handover; see claims/handovers/handovers.h).
  *
  * Queries are numbered consecutively, and each agent answers them in order, in batches. An
  * agent that appears later is asked too.

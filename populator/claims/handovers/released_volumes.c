@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/released_volumes.c - deletes retained PVs that nobody has used, and counts the
- * PVs that are kept.
+ * claims/handovers/released_volumes.c - deletes retained PVs that nobody has used, and counts
+ * the PVs that are kept.
  */
-#include "claims/history/released_volumes.h"
+#include "claims/handovers/released_volumes.h"
 
 #include <string.h>
 
-#include "claims/history/handover_queries.h"
+#include "claims/handovers/handover_queries.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/private_storage.h"

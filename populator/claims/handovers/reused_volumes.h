@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/reused_volumes.h - has the agents record that an undo or an administrator has
- * given a replaced PV to a PVC again. See handovers.h.
+ * claims/handovers/reused_volumes.h - has the agents record that an undo or an administrator
+ * has given a replaced PV to a PVC again. See handovers.h.
  *
  * An annotation of the PV counts its recorded reuses, and the key of the next record contains
  * that number. If an agent already has a record with that key, etcd has forgotten a reuse.

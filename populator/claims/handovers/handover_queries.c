@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/handover_queries.c - calls FindHandovers, and judges when enough agents have
+ * claims/handovers/handover_queries.c - calls FindHandovers, and judges when enough agents have
  * answered.
  */
-#include "claims/history/handover_queries.h"
+#include "claims/handovers/handover_queries.h"
 
 #include <stdio.h>
 #include <stdlib.h>

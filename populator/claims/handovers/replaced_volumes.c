@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/history/replaced_volumes.c - frees a replaced PV, or records why it stays. */
-#include "claims/history/replaced_volumes.h"
+/* claims/handovers/replaced_volumes.c - frees a replaced PV, or records why it stays. */
+#include "claims/handovers/replaced_volumes.h"
 
-#include "claims/history/handover_queries.h"
-#include "claims/history/reused_volumes.h"
+#include "claims/handovers/handover_queries.h"
+#include "claims/handovers/reused_volumes.h"
 #include "runtime/cache_names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/released_volumes.h - handles retained PVs whose temporary PVC has been
+ * claims/handovers/released_volumes.h - handles retained PVs whose temporary PVC has been
  * deleted.
  */
 #pragma once

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/used_spares.c - retains pre-populated volumes (spares) that a user already
+ * claims/handovers/used_spares.c - retains pre-populated volumes (spares) that a user already
  * has, and tells the cache which ones are unused.
  */
-#include "claims/history/used_spares.h"
+#include "claims/handovers/used_spares.h"
 
-#include "claims/history/handover_queries.h"
-#include "claims/history/handovers.h"
+#include "claims/handovers/handover_queries.h"
+#include "claims/handovers/handovers.h"
 #include "runtime/storage/destroy.h"
 #include "shared/volumes/new_pv_binding.h"
 

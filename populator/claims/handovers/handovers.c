@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/handovers.c - records handovers, and tells the plan what the records say about
- * a volume.
+ * claims/handovers/handovers.c - records handovers, and tells the plan what the records say
+ * about a volume.
  */
-#include "claims/history/handovers.h"
+#include "claims/handovers/handovers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "claims/apply/temporary_pvc.h"
-#include "claims/history/handover_queries.h"
+#include "claims/handovers/handover_queries.h"
 #include "decant/log.h"
 
 #define KEY_SIZE (2 * (size_t)DC_UID_SIZE)
