@@ -106,7 +106,7 @@ check_duplicates()
         "destroy a user's volume. See deploy/docs/tasks/kept-volumes.md#duplicate-pvs"
 }
 
-# keep_unsafe_duplicates: does what the controller's dc_second_volume_remove() does.
+# keep_unsafe_duplicates: does what the controller's dc_duplicate_pv_remove() does.
 keep_unsafe_duplicates()
 {
     local names name

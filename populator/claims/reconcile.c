@@ -219,7 +219,7 @@ static const char *find_storage_rejection(const struct dc_last_action *last,
 {
     const bool requests_storage =
         kind == DC_ACT_CREATE_TEMPORARY_PVC || kind == DC_ACT_CREATE_COPY_SOURCE ||
-        kind == DC_ACT_CREATE_SECOND_VOLUME || kind == DC_ACT_EXPAND_VOLUME;
+        kind == DC_ACT_CREATE_DUPLICATE_PV || kind == DC_ACT_EXPAND_VOLUME;
 
     return requests_storage && last->refused == kind ? last->refusal : NULL;
 }
@@ -369,7 +369,7 @@ static void add_volume_owner(const struct dc_runtime_config *config, const json_
     if (reader && !dc_get_export_of_job(reader))
         add_owner(ret, reader);
     if (dc_volume_is_returned(volume, config->volumes_ns, &uid) ||
-        (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &uid)))
+        (dc_duplicate_pv_of(volume)[0] && dc_is_ours(volume, &uid)))
         add_owner(ret, uid);
 }
 

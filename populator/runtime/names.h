@@ -124,7 +124,7 @@
 #define DC_ANNOTATION_ORIGIN DC_PREFIX "origin" /* UID of the source PVC or snapshot. */
 
 /* Annotation on a second PV for the same storage as a source's PV: the name of the original. */
-#define DC_ANNOTATION_SECOND_VOLUME_OF DC_PREFIX "twin-of"
+#define DC_ANNOTATION_DUPLICATE_PV_OF DC_PREFIX "twin-of"
 
 /* Annotation of a worker pod: a hash of the PodTemplate that it was made from. */
 #define DC_ANNOTATION_TEMPLATE DC_PREFIX "template"

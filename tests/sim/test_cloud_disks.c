@@ -268,12 +268,12 @@ static void read_in_tree_disk(void)
                "1Gi}}}}");
     sim_pause(&sim_scheduler, true); /* Simulated workers cannot open such a disk. */
     const json_t *claim = create_claim("disk", create_clone("copy", OF_DATA), "");
-    char name[DC_SECOND_VOLUME_NAME_SIZE];
+    char name[DC_DUPLICATE_PV_NAME_SIZE];
 
     sim_await(sim_count(DC_KUBE_POD, HIDDEN) == 1);
-    assert_true(
-        sim_equal(own, sim_get(DC_KUBE_PV, NULL, dc_second_volume_name(sim_uid(claim), name)),
-                  "spec.awsElasticBlockStore"));
+    assert_true(sim_equal(own,
+                          sim_get(DC_KUBE_PV, NULL, dc_duplicate_pv_name(sim_uid(claim), name)),
+                          "spec.awsElasticBlockStore"));
     sim_delete(claim);
     sim_await(sim_count(DC_KUBE_PV, NULL) == 1);
 }

@@ -123,7 +123,7 @@ static void check(const struct sim_change *change)
                       change->kind == DC_KUBE_PVC &&
                       dc_json_annotation(created, DC_ANNOTATION_ATTEMPT);
     world.duplicates +=
-        dc_annotation_equals(created, DC_ANNOTATION_SECOND_VOLUME_OF, dc_name(world.volume));
+        dc_annotation_equals(created, DC_ANNOTATION_DUPLICATE_PV_OF, dc_name(world.volume));
 }
 
 static const Decant__V1alpha1__StartFillRequest *get_start_request(const struct sim_call *call)

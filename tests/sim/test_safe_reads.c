@@ -103,7 +103,7 @@ static void check(const struct sim_change *change)
     sim_require(sim_content(world.volume) || !sim_latest(world.claim),
                 "I26: the source is lost");
     if (change->kind == DC_KUBE_PV && !change->before && !world.allows_duplicates)
-        sim_require(!dc_json_annotation(change->after, DC_ANNOTATION_SECOND_VOLUME_OF),
+        sim_require(!dc_json_annotation(change->after, DC_ANNOTATION_DUPLICATE_PV_OF),
                     "I26: the duplicate PV %s is created", sim_name(change->after));
     if (change->kind == DC_KUBE_VOLUMEATTACHMENT && is_source_attachment(change->after))
         check_attachment(change);
@@ -405,7 +405,7 @@ static void allow_duplicates(bool is_allowed)
 static const json_t *find_duplicate(void)
 {
     sim_each (volume, DC_KUBE_PV, NULL)
-        if (dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+        if (dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
             return volume;
     return NULL;
 }

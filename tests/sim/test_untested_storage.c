@@ -55,7 +55,7 @@ static void check(const struct sim_change *change)
          dc_json_text_is(change->after, "metadata.namespace", NS)))
         world.other_readers++;
     if (change->kind == DC_KUBE_PV &&
-        dc_json_annotation(change->after, DC_ANNOTATION_SECOND_VOLUME_OF)) {
+        dc_json_annotation(change->after, DC_ANNOTATION_DUPLICATE_PV_OF)) {
         world.duplicates++;
         sim_require(world.was_declared, "a duplicate PV is created on untested storage");
     }
@@ -90,7 +90,7 @@ static void upgrade(void)
 static const json_t *find_duplicate(void)
 {
     sim_each (volume, DC_KUBE_PV, NULL)
-        if (dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+        if (dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
             return volume;
     return NULL;
 }

@@ -416,14 +416,14 @@ static void delete_worker(struct dc_action_run *run)
 }
 
 /*
- * Deletes the PVC that a copy reads from. If it has an alias PV, that is deleted first so that
- * it cannot be bound again; Kubernetes keeps the PV until the PVC is gone.
+ * Deletes the PVC that a copy reads from. If it has a duplicate PV, that is deleted first so
+ * that it cannot be bound again; Kubernetes keeps the PV until the PVC is gone.
  */
 static void delete_copy_source(struct dc_action_run *run)
 {
-    if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
-        dc_second_volume_remove(run->view, run->s->second_volume,
-                                dc_working_copy(run->view, run->entry->uid), run->out);
+    if (run->s->duplicate_pv && !dc_json_is_deleting(run->s->duplicate_pv))
+        dc_duplicate_pv_remove(run->view, run->s->duplicate_pv,
+                               dc_working_copy(run->view, run->entry->uid), run->out);
     else
         dc_destroy(run->out, DC_KUBE_PVC, run->s->copy_source, dc_managed_copy(run->view));
 }
@@ -506,7 +506,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_PROBE] = dc_run_probe,
     [DC_ACT_SHARE_SNAPSHOT] = dc_run_share_snapshot,
     [DC_ACT_CREATE_COPY_SOURCE] = dc_run_create_copy_source,
-    [DC_ACT_CREATE_SECOND_VOLUME] = dc_run_create_second_volume,
+    [DC_ACT_CREATE_DUPLICATE_PV] = dc_run_create_duplicate_pv,
     [DC_ACT_CLONE_DEVICE] = clone_device,
     [DC_ACT_CREATE_TEMPORARY_PVC] = dc_run_create_temporary_pvc,
     [DC_ACT_ASK_VOLUME] = request_deferred_volume,

@@ -99,7 +99,7 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run);
 void dc_run_patch_binding(struct dc_action_run *run);
 void dc_run_share_snapshot(struct dc_action_run *run);
 void dc_run_create_copy_source(struct dc_action_run *run);
-void dc_run_create_second_volume(struct dc_action_run *run);
+void dc_run_create_duplicate_pv(struct dc_action_run *run);
 void dc_run_create_worker(struct dc_action_run *run);
 void dc_run_dry_run_worker(struct dc_action_run *run);
 

@@ -101,11 +101,11 @@ static bool awaits_source(const struct dc_action_run *run)
 }
 
 /*
- * Returns the name of the PV that a copy will read, which may point into `alias`. Returns ""
- * for a scratch volume that will be restored later.
+ * Returns the name of the PV that a copy will read, which may point into `duplicate_name`.
+ * Returns "" for a scratch volume that will be restored later.
  */
 static const char *choose_copied_volume(const struct dc_action_run *run,
-                                        char alias[DC_SECOND_VOLUME_NAME_SIZE])
+                                        char duplicate_name[DC_DUPLICATE_PV_NAME_SIZE])
 {
     const struct dc_observed *o = &run->s->observed;
 
@@ -113,16 +113,17 @@ static const char *choose_copied_volume(const struct dc_action_run *run,
         (awaits_source(run) && !dc_writer_is_pod(run->action->route.writer)))
         return o->origin.volume;
     if (awaits_source(run))
-        return o->origin.forbids_duplicates ? ""
-                                            : dc_second_volume_name(run->entry->uid, alias);
+        return o->origin.forbids_duplicates
+                   ? ""
+                   : dc_duplicate_pv_name(run->entry->uid, duplicate_name);
     return o->copy_source.ready && !o->copy_source.deleting ? o->copy_source.volume
                                                             : o->origin.volume;
 }
 
-/* The result may point into `loss` and `alias`. */
-static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *run,
-                                                    char loss[DC_LOSS_TEXT_SIZE],
-                                                    char alias[DC_SECOND_VOLUME_NAME_SIZE])
+/* The result may point into `loss` and `duplicate_name`. */
+static struct dc_temporary_pvc_clone describe_clone(
+    const struct dc_action_run *run, char loss[DC_LOSS_TEXT_SIZE],
+    char duplicate_name[DC_DUPLICATE_PV_NAME_SIZE])
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
@@ -139,7 +140,7 @@ static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *
         .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
         .snapshot = run->entry->snapshot.name,
-        .volume = choose_copied_volume(run, alias),
+        .volume = choose_copied_volume(run, duplicate_name),
         .awaits_source = awaits_source(run),
         .kept_route = run->entry->kept_route,
         .origin = o->uid,
@@ -164,8 +165,8 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
     const struct dc_obs_origin *o = &s->observed.origin;
-    char loss[DC_LOSS_TEXT_SIZE], alias[DC_SECOND_VOLUME_NAME_SIZE];
-    const struct dc_temporary_pvc_clone clone = describe_clone(run, loss, alias);
+    char loss[DC_LOSS_TEXT_SIZE], duplicate_name[DC_DUPLICATE_PV_NAME_SIZE];
+    const struct dc_temporary_pvc_clone clone = describe_clone(run, loss, duplicate_name);
     const char *class = dc_text(s->observed.claim.class_name);
     bool at_risk = dc_could_bind_existing_pv(run->view, class);
     bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
@@ -365,12 +366,12 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL, true);
 }
 
-/* Creates the second PV if `volume` is NULL, and otherwise its PVC. */
-static void create_second_volume(struct dc_action_run *run, const json_t *volume)
+/* Creates the duplicate PV if `volume` is NULL, and otherwise its PVC. */
+static void create_duplicate_pv(struct dc_action_run *run, const json_t *volume)
 {
     const char *uid = run->entry->uid;
     char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
-    const struct dc_second_volume_request request = {
+    const struct dc_duplicate_pv_request request = {
         .spec = {.origin = run->s->origin_volume,
                  .volumes_ns = run->view->config->volumes_ns,
                  .claim = dc_copy_source_name(uid, claim),
@@ -380,12 +381,12 @@ static void create_second_volume(struct dc_action_run *run, const json_t *volume
         .volume = volume,
         .user = run->s->claim};
 
-    (void)dc_launch_second_volume(run->view, &request, run->out, &run->out->failure);
+    (void)dc_launch_duplicate_pv(run->view, &request, run->out, &run->out->failure);
 }
 
-void dc_run_create_second_volume(struct dc_action_run *run)
+void dc_run_create_duplicate_pv(struct dc_action_run *run)
 {
-    create_second_volume(run, run->s->second_volume);
+    create_duplicate_pv(run, run->s->duplicate_pv);
 }
 
 /* --- Worker pods --- */
@@ -466,7 +467,7 @@ static void add_worker_pod(struct dc_action_run *run, const struct dc_worker_spe
         dc_worker_create(run->view, pod, run->out);
 }
 
-/* The source's own PV stands in for the second PV, which does not exist yet. */
+/* The source's own PV stands in for the duplicate PV, which does not exist yet. */
 void dc_run_dry_run_worker(struct dc_action_run *run)
 {
     char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
@@ -477,8 +478,8 @@ void dc_run_dry_run_worker(struct dc_action_run *run)
     describe_worker(run, source_claim, &spec);
     spec.source_pv = run->s->origin_volume;
     if (!run->s->observed.copy_source.is_deferred && writer != DC_WRITER_WORKER_WITH_READER) {
-        create_second_volume(run, NULL);
-        create_second_volume(run, spec.source_pv);
+        create_duplicate_pv(run, NULL);
+        create_duplicate_pv(run, spec.source_pv);
     }
     add_worker_pod(run, &spec);
     spec.serves_source = true;

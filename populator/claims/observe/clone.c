@@ -53,7 +53,7 @@ struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
                                                     const struct dc_observation *s)
 {
     return (struct dc_device_clone_spec){.view = view,
-                                         .claim = s->second_volume ? s->copy_source : NULL,
+                                         .claim = s->duplicate_pv ? s->copy_source : NULL,
                                          .volume = s->origin_volume};
 }
 
@@ -119,17 +119,17 @@ void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
 }
 
 /*
- * Finds the origin of the PV that is being copied, which is the source's own PV, an alias of
+ * Finds the origin of the PV that is being copied, which is the source's own PV, a duplicate of
  * it, or a restored snapshot.
  */
 static void find_origin_via_volume(struct dc_view *view, const char *name,
                                    char ret[DC_UID_SIZE])
 {
     const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, name);
-    const char *second_volume_of = dc_second_volume_of(v), *uid;
+    const char *duplicate_pv_of = dc_duplicate_pv_of(v), *uid;
 
-    if (second_volume_of[0])
-        v = dc_view_get(view, DC_KUBE_PV, NULL, second_volume_of);
+    if (duplicate_pv_of[0])
+        v = dc_view_get(view, DC_KUBE_PV, NULL, duplicate_pv_of);
     const char *claim_uid = dc_json_str(v, "spec.claimRef.uid");
     const json_t *claim = claim_uid ? dc_view_by_uid(view, DC_KUBE_PVC, claim_uid) : NULL;
 
@@ -425,23 +425,23 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
 }
 
 /*
- * Observes the alias PV, a second PV for the source's storage. If the alias is still attached
- * after its PVC has gone, a user's pod may have taken over the attachment, so the source counts
- * as in use.
+ * Observes the duplicate PV, a second PV for the source's storage. If the duplicate is still
+ * attached after its PVC has gone, a user's pod may have taken over the attachment, so the
+ * source counts as in use.
  */
-static void observe_second_volume(struct dc_view *view, const struct dc_entry *e,
-                                  struct dc_observation *s)
+static void observe_duplicate_pv(struct dc_view *view, const struct dc_entry *e,
+                                 struct dc_observation *s)
 {
     struct dc_obs_copy_source *t = &s->observed.copy_source;
     struct dc_obs_origin *o = &s->observed.origin;
-    char name[DC_SECOND_VOLUME_NAME_SIZE];
-    const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, dc_second_volume_name(e->uid, name));
+    char name[DC_DUPLICATE_PV_NAME_SIZE];
+    const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, dc_duplicate_pv_name(e->uid, name));
     bool lost = dc_json_text_is(s->copy_source, "status.phase", "Lost");
 
-    if (!dc_second_volume_of(v)[0] && dc_json_text_is(s->copy_source, "spec.volumeName", name))
-        t->second_volume_of =
+    if (!dc_duplicate_pv_of(v)[0] && dc_json_text_is(s->copy_source, "spec.volumeName", name))
+        t->duplicate_pv_of =
             lost ? dc_json_text_or_empty(s->copy_source, "spec.volumeName") : o->volume;
-    if (!dc_second_volume_of(v)[0])
+    if (!dc_duplicate_pv_of(v)[0])
         return;
     if (dc_json_is_deleting(v) && !s->copy_source) {
         const char *node = dc_find_attached_node(view, name);
@@ -450,12 +450,12 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
             o->user = describe_attached_node(s, node);
         return;
     }
-    s->second_volume = v;
-    t->second_volume_of = dc_second_volume_of(v);
+    s->duplicate_pv = v;
+    t->duplicate_pv_of = dc_duplicate_pv_of(v);
     t->lacks_pvc = !s->copy_source;
     t->exists = true;
     /*
-     * An alias PV that is terminating or Released can never be bound again, so it must be
+     * A duplicate PV that is terminating or Released can never be bound again, so it must be
      * replaced.
      */
     t->is_outdated =
@@ -464,7 +464,7 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
 }
 
 /*
- * Observes the PV of the copy source. An alias PV never counts as foreign, because Decant
+ * Observes the PV of the copy source. A duplicate PV never counts as foreign, because Decant
  * creates it.
  */
 static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
@@ -478,7 +478,7 @@ static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
     else if (t->volume[0])
         s->copy_source_volume = dc_view_get(view, DC_KUBE_PV, NULL, t->volume);
     t->awaits_binding = t->awaits_binding && s->copy_source_volume;
-    t->foreign = !dc_second_volume_of(s->copy_source_volume)[0] &&
+    t->foreign = !dc_duplicate_pv_of(s->copy_source_volume)[0] &&
                  !dc_is_kept_duplicate(s->copy_source_volume) &&
                  dc_volume_is_foreign(s->copy_source_volume, s->copy_source);
     t->returned = dc_volume_is_returned(s->copy_source_volume, view->config->volumes_ns, &of);
@@ -501,14 +501,14 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
         s->copy_source = NULL;
     t->exists = s->copy_source != NULL;
     t->deleting = dc_json_is_deleting(s->copy_source);
-    observe_second_volume(view, e, s);
+    observe_duplicate_pv(view, e, s);
     t->volume = dc_json_text_or_empty(s->copy_source, "spec.volumeName");
     observe_copy_volume(view, s);
     t->ready = dc_json_text_is(s->copy_source, "status.phase", "Bound") &&
                s->copy_source_volume && !t->foreign && !t->returned;
     t->problem = dc_latest_failure_message(view, s->copy_source);
     dc_copy_source_origin(view, s->copy_source, of);
-    if (s->copy_source && !t->second_volume_of[0] && s->observed.origin.uid[0])
+    if (s->copy_source && !t->duplicate_pv_of[0] && s->observed.origin.uid[0])
         t->is_outdated = strcmp(of, s->observed.origin.uid) != 0;
 }
 
@@ -524,7 +524,7 @@ static void observe_source_access(struct dc_view *view, struct dc_entry *e,
     const struct dc_device_clone_spec device = dc_device_clone_of_copy(view, s);
     const json_t *scratch = dc_new_volume_find(
         view,
-        t->second_volume_of[0] ? dc_device_clone_find(view, s->copy_source) : s->copy_source);
+        t->duplicate_pv_of[0] ? dc_device_clone_find(view, s->copy_source) : s->copy_source);
 
     if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
         e->skips_journal = true;
@@ -677,7 +677,7 @@ static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *
 
     if (!name || s->observed.temporary_pvc.volume_name[0] || !dc_view_has_kind(view, kind))
         return false;
-    /* An alias PV does not keep the data of a deleted source alive. */
+    /* A duplicate PV does not keep the data of a deleted source alive. */
     if (of_claim && !s->observed.origin.exists)
         return true;
     const json_t *snapshot = dc_view_get(view, kind, ns ? ns : view->config->volumes_ns, name);
@@ -716,7 +716,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
                                 .node = "",
                                 .user = ""};
     s->observed.copy_source = (struct dc_obs_copy_source){
-        .volume = "", .second_volume_of = "", .class = "", .problem = ""};
+        .volume = "", .duplicate_pv_of = "", .class = "", .problem = ""};
     o->clone = spec &&
                (s->cache.clone || strcmp(s->observed.claim.source_kind, "Clone") == 0) &&
                !s->observed.source.refusal[0] &&

@@ -33,7 +33,7 @@ const char *dc_find_node_of_volume(struct dc_view *view, const json_t *origin_vo
 
 /*
  * Describes the driver's clone of the block device that a copy reads. `claim` is NULL in the
- * result unless the source is read through an alias PV.
+ * result unless the source is read through a duplicate PV.
  */
 struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
                                                     const struct dc_observation *s);

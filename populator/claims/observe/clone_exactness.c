@@ -142,7 +142,7 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
     observe_snapshot_loss(&t, s);
     if (!o->snapshot)
         observe_permitted_routes(view, &t, s);
-    /* Only a proxy PVC in the source's namespace can be cloned without an alias PV. */
+    /* Only a proxy PVC in the source's namespace can be cloned without a duplicate PV. */
     if (o->forbids_duplicates && !s->observed.class.per_tenant)
         return;
     if (o->snapshot || t.exact_clones == DC_TRAIT_NO)
@@ -164,7 +164,7 @@ const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observa
     if (s->cache.clone && earlier)
         return earlier;
     if (strategy == DC_STRATEGY_COPY)
-        return scratch->ready && !scratch->deleting && !scratch->second_volume_of[0]
+        return scratch->ready && !scratch->deleting && !scratch->duplicate_pv_of[0]
                    ? dc_describe_snapshot_loss(&t, requests_view(s->copy_source), ret)
                    : NULL;
     if (o->by_volume && t.exact_clones == DC_TRAIT_YES)

@@ -53,7 +53,7 @@ static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_
 static bool is_scratch_volume_pending(const struct dc_obs_copy_source *t)
 {
     return t->exists && !t->ready && !t->deleting && !t->awaits_binding && !t->volume[0] &&
-           !t->second_volume_of[0];
+           !t->duplicate_pv_of[0];
 }
 
 static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)

@@ -113,8 +113,8 @@ struct dc_observation {
     const json_t *copy_source; /* The PVC in the volumes namespace that a copy reads from. */
     /* The PV that is bound to `copy_source`, or was provisioned for it. */
     const json_t *copy_source_volume;
-    /* The alias PV, through which a worker pod mounts the source's storage. */
-    const json_t *second_volume;
+    /* The duplicate PV, through which a worker pod mounts the source's storage. */
+    const json_t *duplicate_pv;
     const json_t *class; /* The StorageClass in which the PV is provisioned. */
     /* An agent's record that the PV went to a user. See claims/handovers/handovers.h. */
     const struct dc_handover *handover;

@@ -50,10 +50,11 @@ bool dc_is_direct_mode_established(const struct dc_observation *s)
 bool dc_is_duplicate_established(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
-    char alias[DC_SECOND_VOLUME_NAME_SIZE];
+    char duplicate_name[DC_DUPLICATE_PV_NAME_SIZE];
 
-    return o->copy_source.second_volume_of[0] ||
-           strcmp(o->temporary_pvc.copied, dc_second_volume_name(o->claim.uid, alias)) == 0 ||
+    return o->copy_source.duplicate_pv_of[0] ||
+           strcmp(o->temporary_pvc.copied,
+                  dc_duplicate_pv_name(o->claim.uid, duplicate_name)) == 0 ||
            dc_keeps_former_route(s);
 }
 

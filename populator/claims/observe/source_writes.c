@@ -41,7 +41,7 @@ static bool reads_restored_volume(struct dc_view *view, const struct dc_observat
     if (!t->ready || strcmp(t->volume, s->observed.temporary_pvc.copied) != 0)
         return false;
     /* If the device's clone came too late, the worker pod has mounted the duplicate PV. */
-    return !t->second_volume_of[0] ||
+    return !t->duplicate_pv_of[0] ||
            (dc_device_clone_next(&device) == DC_DEVICE_CLONE_READY &&
             !dc_find_pod_mounting_claim(view, view->config->volumes_ns,
                                         dc_name(s->copy_source)));

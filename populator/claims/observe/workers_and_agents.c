@@ -231,7 +231,7 @@ static const char *find_writer_node(struct dc_view *view, const struct dc_observ
         .volume = s->volume,
         .placement = s->placement,
         .bundle = s->bundle,
-        .second_volume = other,
+        .other_volume = other,
         .needs_attach_slot = attaches,
         .agentless = p->route.writer == DC_WRITER_DRIVER || p->populated[0],
         .after = "",

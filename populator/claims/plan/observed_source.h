@@ -175,7 +175,7 @@ struct dc_obs_origin {
     const char *node;
     bool direct;   /* Agents may call the source's CSI driver. */
     bool attaches; /* The source's driver requires a VolumeAttachment. */
-    /* The source is a PVC, and deleting an alias PV may harm its volume. */
+    /* The source is a PVC, and deleting a duplicate PV may harm its volume. */
     bool forbids_duplicates;
     /* That harm is not known, so it does not justify a read lock, which denies pods. */
     bool is_untested;
@@ -220,7 +220,7 @@ enum dc_device_clone_step {
 
 /*
  * The PVC in the volumes namespace that a copy reads from. It is bound either to a scratch
- * volume that was restored from a snapshot, or to an alias PV for the source's own storage.
+ * volume that was restored from a snapshot, or to a duplicate PV for the source's own storage.
  */
 struct dc_obs_copy_source {
     bool exists, deleting;
@@ -229,9 +229,9 @@ struct dc_obs_copy_source {
     bool foreign;        /* The PVC is bound to a PV that was not provisioned for it. */
     bool returned;       /* The unrelated PV has been given back. */
     const char *volume;  /* The name of the bound PV, or "". */
-    /* The source PV that the alias PV stands for, or "" for a scratch volume. */
-    const char *second_volume_of;
-    bool lacks_pvc; /* The alias PV exists, but its PVC does not. */
+    /* The source PV that the duplicate PV stands for, or "" for a scratch volume. */
+    const char *duplicate_pv_of;
+    bool lacks_pvc; /* The duplicate PV exists, but its PVC does not. */
     /* An exact copy has got its volume first, and reads a snapshot that is taken later. */
     bool is_deferred;
     /* The name is taken by a PVC that must stay. See dc_claim_shields_volume(). */

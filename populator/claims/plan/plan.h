@@ -23,7 +23,7 @@
     X(PROBE, "have the agent on `node`, or a probe pod, inspect the source")               \
     X(SHARE_SNAPSHOT, "make the source's snapshot available in the volumes namespace")     \
     X(CREATE_COPY_SOURCE, "restore the snapshot to a scratch volume, for `node` if set")   \
-    X(CREATE_SECOND_VOLUME, "create a second PV for the source, for a worker pod to read") \
+    X(CREATE_DUPLICATE_PV, "create a second PV for the source, for a worker pod to read")  \
     X(CLONE_DEVICE, "have the driver clone the second PV, or bind the finished clone")     \
     X(CREATE_TEMPORARY_PVC, "create the temporary PVC, for `node` if set")                 \
     X(ASK_VOLUME, "start provisioning for a temporary PVC that waited for an upload")      \

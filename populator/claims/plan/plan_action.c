@@ -23,7 +23,7 @@ const char *dc_action_name(enum dc_action_kind kind)
     static const char *const released[DC_ACT_COUNT] = {
         [DC_ACT_SHARE_SNAPSHOT] = "HAND_OVER",
         [DC_ACT_CREATE_COPY_SOURCE] = "CREATE_STAND",
-        [DC_ACT_CREATE_SECOND_VOLUME] = "CREATE_TWIN",
+        [DC_ACT_CREATE_DUPLICATE_PV] = "CREATE_TWIN",
         [DC_ACT_CREATE_TEMPORARY_PVC] = "CREATE_PRIME",
         [DC_ACT_BIND_TEMPORARY_PVC] = "BIND_HIDDEN",
         [DC_ACT_CREATE_PROXY] = "TENANT_CLAIM",

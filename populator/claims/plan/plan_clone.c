@@ -316,7 +316,7 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
     /* The proxy PVC in the user's namespace references the source directly. */
     if (o->class.per_tenant)
         return false;
-    return o->origin.by_volume ? plan_second_volume(o, a) : plan_share_snapshot(o, a);
+    return o->origin.by_volume ? plan_duplicate_pv(o, a) : plan_share_snapshot(o, a);
 }
 
 bool plan_check_view(const struct dc_observed *o, struct dc_action *a)

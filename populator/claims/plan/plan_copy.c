@@ -7,11 +7,11 @@
  * node can reach both volumes.
  *
  * An unused source PVC is read directly. A worker pod can mount only PVCs in the volumes
- * namespace, so it gets an alias PV for the same storage. A snapshot, or a PVC in use, is read
- * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
- * pod starts to use its source, or may have done so while the controller could not see it.
+ * namespace, so it gets a duplicate PV for the same storage. A snapshot, or a PVC in use, is
+ * read through a scratch volume that is restored from a snapshot. A direct copy is discarded if
+ * a pod starts to use its source, or may have done so while the controller could not see it.
  *
- * Where alias PVs are not permitted, a worker pod reads a scratch volume. Without usable
+ * Where duplicate PVs are not permitted, a worker pod reads a scratch volume. Without usable
  * snapshots, an agent attaches the source under a read lock, or else a reader pod serves it.
  *
  * An exact copy of a PVC in use gets its volume first, so that provisioning adds nothing to the
@@ -191,8 +191,8 @@ static bool await_unused_source(const struct dc_observed *o, struct dc_action *a
     return plan_choose_action(a, DC_ACT_REST);
 }
 
-/* Creates the alias PV and its PVC, or waits for them to be bound. */
-static void await_second_volume(const struct dc_observed *o, struct dc_action *a)
+/* Creates the duplicate PV and its PVC, or waits for them to be bound. */
+static void await_duplicate_pv(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
@@ -200,17 +200,17 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
                 "waiting for a temporary PVC through which PV %s can be read",
                 o->origin.volume);
     (void)plan_choose_action(a, t->exists && !t->lacks_pvc ? DC_ACT_REST
-                                                           : DC_ACT_CREATE_SECOND_VOLUME);
+                                                           : DC_ACT_CREATE_DUPLICATE_PV);
 }
 
-bool plan_second_volume(const struct dc_observed *o, struct dc_action *a)
+bool plan_duplicate_pv(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
-    if (t->exists && (t->deleting || !plan_text_equals(t->second_volume_of, o->origin.volume)))
+    if (t->exists && (t->deleting || !plan_text_equals(t->duplicate_pv_of, o->origin.volume)))
         return plan_drop_copy_source(o, a);
     if (!t->ready)
-        await_second_volume(o, a);
+        await_duplicate_pv(o, a);
     return !t->ready;
 }
 
@@ -231,14 +231,16 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
                               step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
 }
 
-/* Whether the alias PV must go: it is forbidden, or the source is in use or has another PV. */
-static bool is_second_volume_obsolete(const struct dc_observed *o)
+/*
+ * Whether the duplicate PV must go: it is forbidden, or the source is in use or has another PV.
+ */
+static bool is_duplicate_pv_obsolete(const struct dc_observed *o)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
-    return plan_has_text(t->second_volume_of) &&
+    return plan_has_text(t->duplicate_pv_of) &&
            (plan_has_text(o->origin.user) || o->origin.forbids_duplicates ||
-            !plan_text_equals(t->second_volume_of, o->origin.volume));
+            !plan_text_equals(t->duplicate_pv_of, o->origin.volume));
 }
 
 /* Discards a copy source that Kubernetes has bound to an unrelated PV. */
@@ -251,7 +253,7 @@ static bool drop_foreign_copy_source(const struct dc_observed *o, struct dc_acti
     return plan_drop_copy_source(o, a);
 }
 
-/* Prepares a source that a worker pod would otherwise read through an alias PV. */
+/* Prepares a source that a worker pod would otherwise read through a duplicate PV. */
 static bool prepare_without_duplicate(const struct dc_observed *o, struct dc_action *a)
 {
     if (plan_attaches_source(o) || dc_copy_needs_reader(o))
@@ -272,7 +274,7 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (require_scratch_class(o, a) ||
         (why ? await_pod_template(o, why, a) : choose_source_node(o, a) || await_agent(o, a)))
         return true;
-    if (is_second_volume_obsolete(o))
+    if (is_duplicate_pv_obsolete(o))
         return plan_drop_copy_source(o, a);
     if (o->copy_source.foreign || o->copy_source.returned)
         return drop_foreign_copy_source(o, a);
@@ -290,11 +292,11 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (plan_has_text(o->copy_source.problem))
         return plan_drop_copy_source(o, a);
     if (why)
-        await_second_volume(o, a);
+        await_duplicate_pv(o, a);
     return why != NULL;
 }
 
-/* Whether the recorded worker pod mounts an alias PV or a scratch volume. */
+/* Whether the recorded worker pod mounts a duplicate PV or a scratch volume. */
 static bool mounts_copy_source(const struct dc_observed *o)
 {
     const enum dc_writer writer = o->temporary_pvc.route.writer;
@@ -382,7 +384,7 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
     if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
                     DC_PLAN_DEVICE_SHARED, s->name, o->copy_source.problem);
-    return plan_second_volume(o, a) || await_device_clone(o, a);
+    return plan_duplicate_pv(o, a) || await_device_clone(o, a);
 }
 
 /* --- During the copy --- */
@@ -412,8 +414,8 @@ static bool discard_unfinished_copy(const struct dc_observed *o, struct dc_actio
     if (o->copy_source.ready && plan_text_equals(o->copy_source.volume, read)) {
         if (o->copy_source.is_deferred)
             read = s->volume; /* An exact copy must equal the source when it ends. */
-        else if (plan_has_text(o->copy_source.second_volume_of))
-            read = o->copy_source.second_volume_of;
+        else if (plan_has_text(o->copy_source.duplicate_pv_of))
+            read = o->copy_source.duplicate_pv_of;
         else
             return false; /* Only Decant uses a scratch volume. */
     }

@@ -9,7 +9,7 @@ bool dc_plan_needs_quota(const struct dc_observed *o, const struct dc_action *a)
     static const bool allocates[DC_ACT_COUNT] = {
         [DC_ACT_CREATE_TEMPORARY_PVC] = true, [DC_ACT_ASK_CACHE] = true,
         [DC_ACT_SHARE_SNAPSHOT] = true,       [DC_ACT_CREATE_COPY_SOURCE] = true,
-        [DC_ACT_CREATE_SECOND_VOLUME] = true, [DC_ACT_CLONE_DEVICE] = true,
+        [DC_ACT_CREATE_DUPLICATE_PV] = true,  [DC_ACT_CLONE_DEVICE] = true,
     };
 
     return allocates[a->kind] && !o->temporary_pvc.exists;

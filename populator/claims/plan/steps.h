@@ -54,7 +54,7 @@ struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy 
 const char *plan_why_no_agent_copies(const struct dc_observed *o);
 /* Returns why a source PVC cannot be copied through a snapshot, or NULL. */
 const char *plan_explain_no_snapshot(const struct dc_obs_origin *s);
-/* Whether a worker pod can read a restored snapshot in place of an alias PV. */
+/* Whether a worker pod can read a restored snapshot in place of a duplicate PV. */
 bool plan_can_read_scratch_volume(const struct dc_observed *o);
 /* Whether the copy has to attach the source's own PV, under a read lock. */
 bool plan_attaches_source(const struct dc_observed *o);
@@ -239,8 +239,10 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a);
 bool plan_clone(const struct dc_observed *o, struct dc_action *a);
 /* Prepares the source of a copy. Returns false when it can be read. */
 bool plan_copy(const struct dc_observed *o, struct dc_action *a);
-/* Creates an alias PV of the source for the driver to clone. Returns false once it is bound. */
-bool plan_second_volume(const struct dc_observed *o, struct dc_action *a);
+/*
+ * Creates a duplicate PV of the source for the driver to clone. Returns false once it is bound.
+ */
+bool plan_duplicate_pv(const struct dc_observed *o, struct dc_action *a);
 /* Creates the temporary snapshot, or waits for it. Returns false once it is ready. */
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a);
 

@@ -106,7 +106,7 @@ static json_t *make_attachment(const json_t *volume, const char *node)
 
 static void add_original_key(const json_t *volume, struct dc_keys *ret)
 {
-    dc_keys_add(ret, NULL, dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF));
+    dc_keys_add(ret, NULL, dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF));
 }
 
 /* A duplicate PV from an earlier release counts too, if a worker pod has it or may get it. */

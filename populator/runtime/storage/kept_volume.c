@@ -97,7 +97,7 @@ bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kep
     }
     if (!dc_json_text_is(volume, "status.phase", "Released") ||
         !dc_volume_is_retained(volume) || dc_json_is_deleting(volume) ||
-        dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+        dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
         return false;
     for (*ret = 0; *ret < DC_KEPT_VOLUME_REASONS; ++*ret)
         if (dc_annotation_equals(volume, DC_ANNOTATION_KEPT, dc_kept_reasons[*ret].name))

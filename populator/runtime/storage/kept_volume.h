@@ -33,7 +33,7 @@ bool dc_volume_is_retained(const json_t *volume);
 /* Whether a restore or move has retained the PV, and no other PVC has had it since. */
 bool dc_volume_is_replaced(const json_t *volume);
 bool dc_is_kept_because(const json_t *volume, enum dc_kept_reason reason);
-/* Whether this is a second PV that is out of use, but that would be harmful to delete. */
+/* Whether this is a duplicate PV that is out of use, but that would be harmful to delete. */
 bool dc_is_kept_duplicate(const json_t *volume);
 
 /* Whether the PV is one that we have released and that waits for an administrator. */

@@ -32,7 +32,7 @@ static void add_subvolume_key(const json_t *volume, struct dc_keys *ret)
     const char *path = dc_json_text_or_empty(volume, CEPHFS_PATH), *slash = strrchr(path, '/');
     char subvolume[256];
 
-    if (!slash || !slash[1] || dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+    if (!slash || !slash[1] || dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
         return;
     (void)snprintf(subvolume, sizeof subvolume, "%.*s/", (int)(slash - path), path);
     dc_keys_add(ret, NULL, subvolume);

@@ -29,10 +29,10 @@ const json_t *dc_list_snapshots_of(struct dc_view *view, const json_t *volume)
                         dc_json_text_or_empty(volume, VOLUME_HANDLE));
 }
 
-/* An alias PV does not keep its storage alive. */
+/* A duplicate PV does not keep its storage alive. */
 static void add_handle_key(const json_t *volume, struct dc_keys *ret)
 {
-    if (!dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+    if (!dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
         dc_keys_add(ret, dc_json_str(volume, "spec.csi.driver"),
                     dc_json_str(volume, VOLUME_HANDLE));
 }

@@ -38,7 +38,7 @@ bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const c
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
 {
     return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
-           !dc_second_volume_of(volume)[0] && !dc_is_read_only(volume);
+           !dc_duplicate_pv_of(volume)[0] && !dc_is_read_only(volume);
 }
 
 int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
@@ -73,17 +73,17 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
 
 /* --- A second PV for the same storage --- */
 
-const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE])
+const char *dc_duplicate_pv_name(const char *uid, char ret[DC_DUPLICATE_PV_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_SECOND_VOLUME_NAME_SIZE,
-                   DC_SECOND_VOLUME_PREFIX DC_COPY_SOURCE_NAME_PREFIX "%.*s", DC_UID_SIZE - 1,
+    (void)snprintf(ret, DC_DUPLICATE_PV_NAME_SIZE,
+                   DC_DUPLICATE_PV_PREFIX DC_COPY_SOURCE_NAME_PREFIX "%.*s", DC_UID_SIZE - 1,
                    uid);
     return ret;
 }
 
-const char *dc_second_volume_of(const json_t *volume)
+const char *dc_duplicate_pv_of(const json_t *volume)
 {
-    const char *of = dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF), *uid;
+    const char *of = dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF), *uid;
 
     return of && dc_is_ours(volume, &uid) ? of : "";
 }
@@ -91,7 +91,7 @@ const char *dc_second_volume_of(const json_t *volume)
 bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
 {
     const json_t *original = dc_view_get(
-        view, DC_KUBE_PV, NULL, dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF));
+        view, DC_KUBE_PV, NULL, dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF));
 
     return dc_lookup_volume_traits(view, volume,
                                    dc_class_of(view, original ? original : volume))
@@ -102,7 +102,7 @@ bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
  * Reserving the PV for a PVC that never exists makes it Available. Mayastor ignores the
  * deletion of such a PV, and scripts that delete Released PVs do not find it.
  */
-static void keep_second_volume(const json_t *volume, struct dc_outcome *out)
+static void keep_duplicate_pv(const json_t *volume, struct dc_outcome *out)
 {
     json_t *removed_labels =
         json_pack("{sn sn sn}", DC_LABEL_MANAGED_BY, DC_LABEL_CLAIM_UID, DC_LABEL_EXPORT_UID);
@@ -116,11 +116,11 @@ static void keep_second_volume(const json_t *volume, struct dc_outcome *out)
     dc_merge(out, DC_KUBE_PV, volume, json_pack("{so so}", "metadata", metadata, "spec", spec));
 }
 
-void dc_second_volume_remove(struct dc_view *view, const json_t *volume,
-                             struct dc_evidence evidence, struct dc_outcome *out)
+void dc_duplicate_pv_remove(struct dc_view *view, const json_t *volume,
+                            struct dc_evidence evidence, struct dc_outcome *out)
 {
     if (dc_volume_forbids_duplicates(view, volume))
-        keep_second_volume(volume, out);
+        keep_duplicate_pv(volume, out);
     else
         dc_destroy(out, DC_KUBE_PV, volume, evidence);
 }
@@ -131,7 +131,7 @@ bool dc_claim_shields_volume(struct dc_view *view, const json_t *claim)
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 
     return dc_json_is_deleting(volume) &&
-           dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF) &&
+           dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF) &&
            dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(claim)) &&
            dc_volume_forbids_duplicates(view, volume);
 }
@@ -155,14 +155,14 @@ static json_t *copy_access_modes(const json_t *origin)
     return modes;
 }
 
-static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
+static json_t *make_volume_name(const struct dc_duplicate_pv_spec *spec)
 {
-    return json_sprintf(DC_SECOND_VOLUME_PREFIX "%s", spec->claim);
+    return json_sprintf(DC_DUPLICATE_PV_PREFIX "%s", spec->claim);
 }
 
 /* The new PV has the Retain policy and no provisioner, so Kubernetes never deletes its data. */
-int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,
-                          json_t **ret, struct dc_err *err)
+int dc_duplicate_pv_make(struct dc_view *view, const struct dc_duplicate_pv_spec *spec,
+                         json_t **ret, struct dc_err *err)
 {
     static const char *const same[] = {
         "capacity", "volumeMode", "mountOptions", "nodeAffinity", "csi", "hostPath", "local",
@@ -195,7 +195,7 @@ int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_sp
                                spec->value, DC_LABEL_NO_BACKUP, "true");
     json_t *metadata =
         json_pack("{so so s{ss}}", "name", make_volume_name(spec), "labels", labels,
-                  "annotations", DC_ANNOTATION_SECOND_VOLUME_OF, dc_name(spec->origin));
+                  "annotations", DC_ANNOTATION_DUPLICATE_PV_OF, dc_name(spec->origin));
     json_t *made = dc_assemble_object(DC_KUBE_PV, metadata, body);
 
     if (!ok || !made) {
@@ -208,7 +208,7 @@ int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_sp
 }
 
 /* Takes ownership of `volume_name`. */
-static int make_claim(const struct dc_second_volume_spec *spec, json_t *volume_name,
+static int make_claim(const struct dc_duplicate_pv_spec *spec, json_t *volume_name,
                       json_t **ret, struct dc_err *err)
 {
     const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
@@ -229,8 +229,8 @@ static int make_claim(const struct dc_second_volume_spec *spec, json_t *volume_n
     return 0;
 }
 
-int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
-                                struct dc_err *err)
+int dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec, json_t **ret,
+                               struct dc_err *err)
 {
     return make_claim(spec, make_volume_name(spec), ret, err);
 }
@@ -240,7 +240,7 @@ int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t
 /* The prefix of a placeholder's volumeName. No PV has such a name. */
 #define PLACEHOLDER_PREFIX "decant-placeholder-"
 
-int dc_placeholder_make(const struct dc_second_volume_spec *spec, json_t **ret,
+int dc_placeholder_make(const struct dc_duplicate_pv_spec *spec, json_t **ret,
                         struct dc_err *err)
 {
     return make_claim(spec, json_sprintf(PLACEHOLDER_PREFIX "%s", dc_uid(spec->origin)), ret,

@@ -5,7 +5,7 @@
  *
  * There are two kinds. For a snapshot or a PVC in use, the CSI driver restores a scratch volume
  * from Decant's snapshot. For a worker pod, which can mount only PVCs of its own namespace, a
- * "second PV" points to the source's existing storage, without provisioning or deleting
+ * "duplicate PV" points to the source's existing storage, without provisioning or deleting
  * anything. Some drivers destroy the volume when such a duplicate is deleted, so it is created
  * and deleted only here.
  *
@@ -59,36 +59,36 @@ struct dc_copy_source_spec {
 int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                         struct dc_err *err);
 
-#define DC_SECOND_VOLUME_PREFIX "decant-"
-/* The buffer size for the name of a second PV, "decant-source-<uid>". */
-#define DC_SECOND_VOLUME_NAME_SIZE (DC_UID_SIZE + 16)
-const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE]);
+#define DC_DUPLICATE_PV_PREFIX "decant-"
+/* The buffer size for the name of a duplicate PV, "decant-source-<uid>". */
+#define DC_DUPLICATE_PV_NAME_SIZE (DC_UID_SIZE + 16)
+const char *dc_duplicate_pv_name(const char *uid, char ret[DC_DUPLICATE_PV_NAME_SIZE]);
 /*
- * If `volume` is Decant's second PV for a user's storage, returns the original PV's name.
+ * If `volume` is Decant's duplicate PV for a user's storage, returns the original PV's name.
  * Otherwise returns "".
  */
-const char *dc_second_volume_of(const json_t *volume);
+const char *dc_duplicate_pv_of(const json_t *volume);
 
 /*
- * Whether deleting a second PV is known or declared to harm the storage of this PV, which may
- * be a second PV. Whether one may be created is a stricter question: see permitted_routes.h.
+ * Whether deleting a duplicate PV is known or declared to harm the storage of this PV, which
+ * may itself be one. Whether one may be created is a stricter question: see permitted_routes.h.
  */
 bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume);
 
 /*
- * Deletes a second PV. If that would harm its storage, the PV loses Decant's labels instead,
+ * Deletes a duplicate PV. If that would harm its storage, the PV loses Decant's labels instead,
  * and is kept for an administrator.
  */
-void dc_second_volume_remove(struct dc_view *view, const json_t *volume,
-                             struct dc_evidence evidence, struct dc_outcome *out);
+void dc_duplicate_pv_remove(struct dc_view *view, const json_t *volume,
+                            struct dc_evidence evidence, struct dc_outcome *out);
 
 /*
- * Whether the harmful deletion of a second PV has been requested, and is held up only by this
- * PVC, which therefore must not be deleted.
+ * Whether the harmful deletion of a duplicate PV has been requested, and is held up only by
+ * this PVC, which therefore must not be deleted.
  */
 bool dc_claim_shields_volume(struct dc_view *view, const json_t *claim);
 
-struct dc_second_volume_spec {
+struct dc_duplicate_pv_spec {
     const json_t *origin; /* The user's PV, whose storage the new PV points to. */
     const char *volumes_ns;
     /* The name of the new PVC. The PV gets the same name, prefixed with "decant-". */
@@ -97,16 +97,17 @@ struct dc_second_volume_spec {
     bool is_established;       /* See permitted_routes.h. */
 };
 /* Fails with DC_PRECONDITION unless dc_may_duplicate_volume() permits it. */
-int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,
-                          json_t **ret, struct dc_err *err);
-int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
-                                struct dc_err *err);
+int dc_duplicate_pv_make(struct dc_view *view, const struct dc_duplicate_pv_spec *spec,
+                         json_t **ret, struct dc_err *err);
+int dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec, json_t **ret,
+                               struct dc_err *err);
 
 /*
- * Builds a placeholder: a PVC like that of a second PV, which stays Pending. Where duplicates
- * are forbidden, it owns a worker pod's objects, including the snapshot that the pod reads.
+ * Builds a placeholder: a PVC like that of a duplicate PV, which stays Pending. Where
+ * duplicates are forbidden, it owns a worker pod's objects, including the snapshot that the pod
+ * reads.
  */
-int dc_placeholder_make(const struct dc_second_volume_spec *spec, json_t **ret,
+int dc_placeholder_make(const struct dc_duplicate_pv_spec *spec, json_t **ret,
                         struct dc_err *err);
 /* Returns the UID of the PV that a placeholder stands for, or NULL for any other PVC. */
 const char *dc_placeholder_get_origin(const json_t *claim);

@@ -7,16 +7,17 @@
  * named after the first PV (v1.36: GenerateMapVolumeFunc, csi_block.go). Suppose that a worker
  * used a second PV for the same device, and the user's pod landed on the same node. That pod
  * would be published from an empty staging directory, and would never start. Nothing can hold
- * the user's pod back, so the second PV is used only as a clone source:
+ * the user's pod back, so the duplicate PV is used only as a clone source:
  *
- *     the second PV's PVC is Bound -> create a PVC with that dataSource
+ *     the duplicate PV's PVC is Bound -> create a PVC with that dataSource
  *         -> bind the new PV -> the worker mounts the clone
  *
- * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
- * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
+ * The clone is owned by the duplicate PV's PVC, and is deleted with it. A driver that cannot
+ * clone is asked to restore a snapshot. If that fails too, the worker mounts the duplicate PV.
  *
- * If the driver forbids a second PV, an export has a placeholder instead of that PV's PVC. The
- * clone is then always restored from a snapshot of the user's volume, in either volume mode.
+ * If the driver forbids a duplicate PV, an export has a placeholder instead of that PV's PVC.
+ * The clone is then always restored from a snapshot of the user's volume, in either volume
+ * mode.
  *
  * If the StorageClass has a key for each namespace, the clone is provisioned from the user's
  * own PVC, through a proxy PVC in its namespace (claims/upkeep/device_proxies.h).

@@ -382,7 +382,7 @@ static bool is_suitable_node(struct dc_view *view, const struct dc_node_requirem
         return false;
     if (needs->volume && !dc_volume_fits_node(needs->volume, node))
         return false;
-    if (needs->second_volume && !can_reach_volume(view, needs->second_volume, name, node))
+    if (needs->other_volume && !can_reach_volume(view, needs->other_volume, name, node))
         return false;
     return dc_node_has_driver(view, name, needs->driver) ||
            dc_class_needs_front(view, needs->class);
@@ -477,7 +477,7 @@ const char *dc_choose_node(struct dc_view *view, const struct dc_node_requiremen
     if (!needs->agentless &&
         dc_count_agents(view, needs->bundle, DC_ANY_NODE, !needs->allow_unready_agent) == 0)
         return "";
-    if (needs->driver[0] || needs->second_volume)
+    if (needs->driver[0] || needs->other_volume)
         (void)dc_view_count(view, &csinodes, NULL, DC_ANY_NODE);
     json_array_foreach (nodes, i, node) {
         struct candidate next = {.name = dc_name(node)};

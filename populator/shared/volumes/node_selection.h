@@ -80,8 +80,8 @@ struct dc_node_requirements {
     const json_t *class;  /* A StorageClass whose topology must allow the node, or NULL. */
     /* A nodeSelector and affinity that the node must match, or NULL. */
     const json_t *placement;
-    /* A second PV that the node must reach and have the driver for, or NULL. */
-    const json_t *second_volume;
+    /* Another PV that the node must reach and have the driver for, or NULL. */
+    const json_t *other_volume;
     /* The vendor bundle whose agent must run on the node, or NULL for Decant's own agent. */
     const char *bundle;
     bool needs_attach_slot; /* The node needs a free attachment slot for `driver`. */

@@ -26,7 +26,7 @@ struct node_constraints {
     size_t n;
     bool is_local;        /* At least one PV has a node affinity. */
     const char *selected; /* The node for which a PV was provisioned, or NULL. */
-    /* The user's Block PV that the pod mounts through a second PV, or NULL. */
+    /* The user's Block PV that the pod mounts through a duplicate PV, or NULL. */
     const char *device;
 };
 
@@ -50,7 +50,7 @@ static void collect_node_constraints(struct dc_view *view, const json_t *pod,
             d->selected = dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE);
         if (!d->device && dc_json_text_is(volume, "spec.volumeMode", "Block") &&
             dc_json_at(volume, "spec.csi"))
-            d->device = dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF);
+            d->device = dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF);
     }
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/worker_pod/worker_launch.c - creates a worker's second PV, its certificate and its
+ * shared/worker_pod/worker_launch.c - creates a worker's duplicate PV, its certificate and its
  * pod.
  */
 #include "shared/worker_pod/worker_launch.h"
@@ -65,21 +65,20 @@ enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worke
     return DC_LAUNCH_READ_AUTHORITY;
 }
 
-int dc_launch_second_volume(struct dc_view *view,
-                            const struct dc_second_volume_request *request,
-                            struct dc_outcome *out, struct dc_err *err)
+int dc_launch_duplicate_pv(struct dc_view *view, const struct dc_duplicate_pv_request *request,
+                           struct dc_outcome *out, struct dc_err *err)
 {
-    const struct dc_second_volume_spec *spec = &request->spec;
+    const struct dc_duplicate_pv_spec *spec = &request->spec;
     dc_autojson json_t *object = NULL;
 
     if (!request->volume && !request->is_placeholder) {
-        if (dc_second_volume_make(view, spec, &object, err) != 0)
+        if (dc_duplicate_pv_make(view, spec, &object, err) != 0)
             return -1;
         dc_create(out, DC_KUBE_PV, dc_steal(object));
         return 0;
     }
     if ((request->is_placeholder ? dc_placeholder_make(spec, &object, err)
-                                 : dc_second_volume_make_claim(spec, &object, err)) != 0)
+                                 : dc_duplicate_pv_make_claim(spec, &object, err)) != 0)
         return -1;
     if (request->labels_claim && !dc_json_put(dc_json_at(object, "metadata.labels"),
                                               spec->label, json_string(spec->value)))

@@ -27,9 +27,9 @@ enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worke
  * Describes the extra PV and PVC through which a pod in the volumes namespace mounts a user's
  * volume. See shared/volumes/clone_source_pvc.h.
  */
-struct dc_second_volume_request {
-    struct dc_second_volume_spec spec;
-    const json_t *volume; /* The second PV, or NULL if it does not exist yet. */
+struct dc_duplicate_pv_request {
+    struct dc_duplicate_pv_spec spec;
+    const json_t *volume; /* The duplicate PV, or NULL if it does not exist yet. */
     const json_t *user;   /* The PVC whose labels the cluster's policies may require. */
     /* Put the owner label from `spec` on the new PVC as well as on the PV. */
     bool labels_claim;
@@ -37,12 +37,11 @@ struct dc_second_volume_request {
 };
 
 /*
- * Creates the second PV or, once that exists, its PVC. After a crash, the owner of either can
- * be found from its label or name.
+ * Creates the duplicate PV or, once that exists, its PVC. After a crash, the owner of either
+ * can be found from its label or name.
  */
-int dc_launch_second_volume(struct dc_view *view,
-                            const struct dc_second_volume_request *request,
-                            struct dc_outcome *out, struct dc_err *err);
+int dc_launch_duplicate_pv(struct dc_view *view, const struct dc_duplicate_pv_request *request,
+                           struct dc_outcome *out, struct dc_err *err);
 
 /* Like dc_worker_report(), with the latest event about the pod. */
 void dc_inspect_worker(struct dc_view *view, const json_t *pod, const json_t *template,

@@ -250,7 +250,7 @@ TEST_WITH(a_worker_pod_gets_the_configured_affinity_and_tolerations, begin, end)
 
     view_put_text(view, DC_KUBE_CSINODE,
                   "{'metadata':{'name':'gpu'},'spec':{'drivers':[{'name':'" RBD "'}]}}");
-    put_volume("'" DC_ANNOTATION_SECOND_VOLUME_OF "':'theirs'", "");
+    put_volume("'" DC_ANNOTATION_DUPLICATE_PV_OF "':'theirs'", "");
     const json_t *spec = create_worker();
     dc_autojson json_t *terms =
         json_pack("[{s[{ss ss s[s]}]}]", "matchFields", "key", "metadata.name", "operator",

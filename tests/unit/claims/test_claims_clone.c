@@ -248,21 +248,21 @@ TEST_WITH(a_duplicate_pv_cannot_delete_the_original_volume, observe_setup, obser
         "'nodeAffinity':{'required':{}}}}");
     dc_autojson json_t *volume = NULL, *claim = NULL;
     struct dc_err err = {0};
-    const struct dc_second_volume_spec spec = {.origin = origin,
-                                               .volumes_ns = "hidden",
-                                               .claim = "source-u-1",
-                                               .label = DC_LABEL_CLAIM_UID,
-                                               .value = "u-1"};
+    const struct dc_duplicate_pv_spec spec = {.origin = origin,
+                                              .volumes_ns = "hidden",
+                                              .claim = "source-u-1",
+                                              .label = DC_LABEL_CLAIM_UID,
+                                              .value = "u-1"};
     const char *uid;
 
     struct observe_world *w = *state;
 
-    assert_int_equal(dc_second_volume_make(w->view, &spec, &volume, &err), 0);
+    assert_int_equal(dc_duplicate_pv_make(w->view, &spec, &volume, &err), 0);
     assert_string_equal(dc_json_str(volume, "metadata.name"), "decant-source-u-1");
     assert_true(dc_is_ours(volume, &uid));
     assert_string_equal(uid, "u-1");
-    assert_string_equal(dc_second_volume_of(volume), "v");
-    assert_string_equal(dc_second_volume_of(origin), "");
+    assert_string_equal(dc_duplicate_pv_of(volume), "v");
+    assert_string_equal(dc_duplicate_pv_of(origin), "");
     assert_null(dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY));
     assert_string_equal(dc_json_str(volume, "spec.persistentVolumeReclaimPolicy"), "Retain");
     assert_string_equal(dc_json_str(volume, "spec.csi.volumeHandle"), "h");
@@ -271,7 +271,7 @@ TEST_WITH(a_duplicate_pv_cannot_delete_the_original_volume, observe_setup, obser
     assert_null(dc_json_at(volume, "spec.claimRef.uid"));
     assert_string_equal(dc_json_str(volume, "spec.claimRef.name"), "source-u-1");
 
-    assert_int_equal(dc_second_volume_make_claim(&spec, &claim, &err), 0);
+    assert_int_equal(dc_duplicate_pv_make_claim(&spec, &claim, &err), 0);
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
     assert_false(dc_is_temporary_pvc(claim, "hidden"));

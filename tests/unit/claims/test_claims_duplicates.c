@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_claims_duplicates.c - on which storage a second PV is created and deleted (I26). */
+/* test_claims_duplicates.c - on which storage a duplicate PV is created and deleted (I26). */
 #include "lib/scene.h"
 #include "lib/test.h"
 
@@ -15,27 +15,26 @@
 
 static void create_and_remove(struct scene *s)
 {
-    const struct dc_second_volume_spec spec = {.origin = scene_get(s, "pv"),
-                                               .volumes_ns = "decant-volumes",
-                                               .claim = "source-u",
-                                               .label = DC_LABEL_CLAIM_UID,
-                                               .value = "u",
-                                               .is_established =
-                                                   dc_json_bool(s->objects, "established")};
+    const struct dc_duplicate_pv_spec spec = {.origin = scene_get(s, "pv"),
+                                              .volumes_ns = "decant-volumes",
+                                              .claim = "source-u",
+                                              .label = DC_LABEL_CLAIM_UID,
+                                              .value = "u",
+                                              .is_established =
+                                                  dc_json_bool(s->objects, "established")};
     dc_autojson json_t *made = NULL;
-    dc_autojson json_t *old =
-        json_pack("{s{ss ss ss s{ss} s{ss}} s{sO* sO* s{ss}}}", "metadata", "name", "old",
-                  "uid", "old", "resourceVersion", "1", "labels", DC_LABEL_CLAIM_UID, "u",
-                  "annotations", DC_ANNOTATION_SECOND_VOLUME_OF, "pv", "spec", "csi",
-                  dc_json_at(spec.origin, "spec.csi"), "vsphereVolume",
-                  dc_json_at(spec.origin, "spec.vsphereVolume"), "claimRef", "namespace",
-                  spec.volumes_ns);
+    dc_autojson json_t *old = json_pack(
+        "{s{ss ss ss s{ss} s{ss}} s{sO* sO* s{ss}}}", "metadata", "name", "old", "uid", "old",
+        "resourceVersion", "1", "labels", DC_LABEL_CLAIM_UID, "u", "annotations",
+        DC_ANNOTATION_DUPLICATE_PV_OF, "pv", "spec", "csi", dc_json_at(spec.origin, "spec.csi"),
+        "vsphereVolume", dc_json_at(spec.origin, "spec.vsphereVolume"), "claimRef", "namespace",
+        spec.volumes_ns);
 
     scene_add(s, true,
-              dc_second_volume_make(s->view, &spec, &made, &(struct dc_err){0}) == 0
+              dc_duplicate_pv_make(s->view, &spec, &made, &(struct dc_err){0}) == 0
                   ? "created"
                   : "refused");
-    dc_second_volume_remove(s->view, old, dc_working_copy(s->view, "u"), &s->out);
+    dc_duplicate_pv_remove(s->view, old, dc_working_copy(s->view, "u"), &s->out);
     assert_int_equal(s->out.n_requests, 1);
     scene_add(s, true, s->out.requests[0].verb == DC_KUBE_DELETE ? "deleted" : "kept");
 }

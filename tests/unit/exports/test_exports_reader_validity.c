@@ -104,7 +104,7 @@ TEST(workers_never_serve_old_data)
 
     scene_check("pv.kind=PersistentVolume pod.kind=Pod pvc.kind=PersistentVolumeClaim "
                 "pvc.metadata.creationTimestamp=1970-01-01T00:00:10Z now=310 "
-                "second.kind=PersistentVolume second@" DC_ANNOTATION_SECOND_VOLUME_OF "=pv",
+                "second.kind=PersistentVolume second@" DC_ANNOTATION_DUPLICATE_PV_OF "=pv",
                 rows, DC_LEN(rows), judge_worker);
 }
 

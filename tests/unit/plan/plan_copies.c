@@ -40,7 +40,7 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
                                     .lacks_pvc = !t->claim,
                                     .ready = t->bound,
                                     .volume = t->bound ? "twin" : "",
-                                    .second_volume_of = t->claim || t->volume == 1 ? "v-0" : "",
+                                    .duplicate_pv_of = t->claim || t->volume == 1 ? "v-0" : "",
                                     .class = "",
                                     .problem = ""};
 }

@@ -75,7 +75,7 @@ void at_resolve(struct dc_observed *o)
                    .node = "",
                    .user = ""},
         .shared_snapshot = {.error = ""},
-        .copy_source = {.volume = "", .second_volume_of = "", .class = "", .problem = ""},
+        .copy_source = {.volume = "", .duplicate_pv_of = "", .class = "", .problem = ""},
         .returned = {.volume = ""},
         .attachment = {.node = "", .error = ""},
         .worker = no_worker,

@@ -425,7 +425,7 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DELETE_WORKER:
         works_delete(w, m);
         return true;
-    case DC_ACT_CREATE_SECOND_VOLUME:
+    case DC_ACT_CREATE_DUPLICATE_PV:
     case DC_ACT_CLONE_DEVICE:
         copies_create(w, m);
         return true;

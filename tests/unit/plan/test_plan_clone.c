@@ -107,17 +107,17 @@ static void at_pod_copy(struct dc_observed *o)
 }
 
 /* The source has a duplicate PV for the pod. */
-static void at_second_volume(struct dc_observed *o)
+static void at_duplicate_pv(struct dc_observed *o)
 {
     at_pod_copy(o);
     o->copy_source.exists = o->copy_source.ready = true;
     o->copy_source.volume = "twin";
-    o->copy_source.second_volume_of = "v-0";
+    o->copy_source.duplicate_pv_of = "v-0";
 }
 
 static void at_by_volume(struct dc_observed *o)
 {
-    at_second_volume(o);
+    at_duplicate_pv(o);
     o->origin.by_volume = true;
     o->origin.block = o->claim.block;
     o->origin.driver = o->class.provisioner;
@@ -125,7 +125,7 @@ static void at_by_volume(struct dc_observed *o)
 }
 
 /* The pod is copying from the duplicate PV. */
-static void at_twinned(struct dc_observed *o)
+static void at_duplicated(struct dc_observed *o)
 {
     at_working(o);
     o->claim.source_kind = "Clone";
@@ -139,13 +139,13 @@ static void at_twinned(struct dc_observed *o)
     o->temporary_pvc.why = "because";
     o->temporary_pvc.copied = o->copy_source.volume = "twin";
     o->copy_source.exists = o->copy_source.ready = true;
-    o->copy_source.second_volume_of = "v-0";
+    o->copy_source.duplicate_pv_of = "v-0";
 }
 
-/* An exact copy has got its volume, and then its alias PV. No pod has started. */
+/* An exact copy has got its volume, and then its duplicate PV. No pod has started. */
 static void at_provisioned_first(struct dc_observed *o)
 {
-    at_twinned(o);
+    at_duplicated(o);
     VERIFIED;
     o->temporary_pvc.generation = 0;
     o->worker.state = DC_WORKER_NONE;
@@ -197,7 +197,7 @@ static void at_snapshot_due(struct dc_observed *o)
     o->origin.driver = "csi.example";
     o->copy_source.is_deferred = true;
     o->copy_source.exists = o->copy_source.ready = false;
-    o->copy_source.second_volume_of = "";
+    o->copy_source.duplicate_pv_of = "";
 }
 
 static void at_lock_due(struct dc_observed *o)
@@ -337,39 +337,39 @@ static void at_lock_due(struct dc_observed *o)
     X(copy_source_drop_wait, gone, REST, Failed, "ClaimDeleted", \
       o->copy_source.exists = o->copy_source.deleting = true) \
     X(copy_attaches, copy, REST, Pending, "DriverNotDirect", o->origin.attaches = true) \
-    X(pod_attaches, copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+    X(pod_attaches, copy, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", \
       o->origin.attaches = o->worker.has_template = true) \
-    X(pod_of_closed, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+    X(pod_of_closed, pod_copy, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", \
       (o->class.direct = true, o->origin.direct = false, o->agents.any_node = "")) \
-    X(pod_begin, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", ) \
-    X(pod_half, second_volume, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+    X(pod_begin, pod_copy, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", ) \
+    X(pod_half, duplicate_pv, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", \
       (o->copy_source.ready = false, o->copy_source.lacks_pvc = true)) \
-    X(pod_waits, second_volume, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
-    X(pod_second_volume_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
-    X(pod_ready, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
-    X(pod_there, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+    X(pod_waits, duplicate_pv, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
+    X(pod_duplicate_pv_going, duplicate_pv, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
+    X(pod_ready, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
+    X(pod_there, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(pod_elsewhere, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+    X(pod_elsewhere, pod_copy, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
-    X(pods_apart, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+    X(pods_apart, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
     X(pods_apart_snapshot, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
       (o->class.direct = false, o->worker.has_template = o->class.wait_for_consumer = true, \
        o->claim.selected_node = "node-2")) \
-    X(pods_start, twinned, START_FILL, Filling, "Filling", \
+    X(pods_start, duplicated, START_FILL, Filling, "Filling", \
       (o->fill.state = DC_FILL_UNKNOWN, o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS)) \
     X(pod_in_use, pod_copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
     X(pod_in_use_snap, pod_copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
-    X(pod_taken, second_volume, DELETE_COPY_SOURCE, NONE, "", o->origin.user = "pod web-0") \
-    X(pod_other_volume, second_volume, DELETE_COPY_SOURCE, NONE, "", o->origin.volume = "v-9") \
-    X(pod_starts, twinned, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
-    X(pod_copies, twinned, REST, Filling, "Filling", ) \
-    X(pod_used, twinned, DELETE_WORKER, Pending, "CloneSourceInUse", \
+    X(pod_taken, duplicate_pv, DELETE_COPY_SOURCE, NONE, "", o->origin.user = "pod web-0") \
+    X(pod_other_volume, duplicate_pv, DELETE_COPY_SOURCE, NONE, "", o->origin.volume = "v-9") \
+    X(pod_starts, duplicated, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(pod_copies, duplicated, REST, Filling, "Filling", ) \
+    X(pod_used, duplicated, DELETE_WORKER, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
-    X(pod_gone, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
-    X(pod_second_volume_lost, twinned, DELETE_WORKER, Pending, "CloneSourceGone", \
+    X(pod_gone, duplicated, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
+    X(pod_duplicate_pv_lost, duplicated, DELETE_WORKER, Pending, "CloneSourceGone", \
       o->copy_source.ready = false) \
     X(copy_to_closed, copy, REST, Pending, "DriverNotDirect", o->class.direct = false) \
     X(copy_of_closed, copy, REST, Pending, "DriverNotDirect", \
@@ -407,7 +407,7 @@ static void at_lock_due(struct dc_observed *o)
       (VERIFIED, o->claim.request_bytes = DC_MIB)) \
     X(verified_takes_no_snapshot, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (VERIFIED, USED)) \
     X(verified_provisions_first, pod_copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (VERIFIED, USED)) \
-    X(verified_unused, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", VERIFIED) \
+    X(verified_unused, pod_copy, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", VERIFIED) \
     X(verified_waits, copied, REST, Provisioning, "CloneSourceInUse", (VERIFIED, USED)) \
     X(verified_begins, copied, RECORD_FILL, NONE, "", VERIFIED) \
     X(verified_disturbed, copying, CANCEL_FILL, Pending, "CloneSourceInUse", (VERIFIED, USED)) \
@@ -415,14 +415,14 @@ static void at_lock_due(struct dc_observed *o)
       (VERIFIED, USED, o->origin.ready = false, o->temporary_pvc.node = "node-1")) \
     X(source_gone_without_node, copied, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
       (o->origin.ready = false, o->temporary_pvc.generation = 1)) \
-    X(early_without_alias, provisioned_first, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+    X(early_without_duplicate, provisioned_first, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = false) \
     X(early_used_again, provisioned_first, DELETE_COPY_SOURCE, Provisioning, "CloneSourceInUse", USED) \
     X(paused_worker_gets_dry_run, provisioned_first, DRY_RUN_WORKER, Provisioning, "Provisioning", \
       (USED, o->worker.needs_dry_run = true)) \
     X(paused_agent_needs_no_dry_run, copied, REST, Provisioning, "CloneSourceInUse", \
       (VERIFIED, USED, o->worker.needs_dry_run = true)) \
-    X(early_alias_outdated, provisioned_first, DELETE_COPY_SOURCE, NONE, "", o->copy_source.is_outdated = true) \
+    X(early_duplicate_outdated, provisioned_first, DELETE_COPY_SOURCE, NONE, "", o->copy_source.is_outdated = true) \
     X(early_device, provisioned_first, CLONE_DEVICE, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
     X(early_device_refused, provisioned_first, RECORD_FILL, Provisioning, "DeviceShared", \
@@ -497,14 +497,14 @@ static void at_lock_due(struct dc_observed *o)
       (o->temporary_pvc.populated = "none asked", o->origin.granted = o->shared_snapshot.exists = false)) \
     X(revoked_shared, cloned, REST, Rebinding, "CloneNotGranted", \
       (o->temporary_pvc.populated = "none asked", o->origin.granted = false, o->shared_snapshot.shared = true)) \
-    X(revoked_pod, twinned, DELETE_WORKER, Rebinding, "WaitingForWorker", \
+    X(revoked_pod, duplicated, DELETE_WORKER, Rebinding, "WaitingForWorker", \
       (o->temporary_pvc.populated = "none asked", o->origin.granted = false)) \
-    X(revoked_no_pod, twinned, DELETE_COPY_SOURCE, Rebinding, "CloneNotGranted", \
+    X(revoked_no_pod, duplicated, DELETE_COPY_SOURCE, Rebinding, "CloneNotGranted", \
       (o->temporary_pvc.populated = "none asked", o->origin.granted = false, \
        o->worker.state = DC_WORKER_NONE)) \
     X(revoked_midway, copying, CANCEL_FILL, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
-    X(revoked_midway_pod, twinned, DELETE_WORKER, Pending, "CloneNotGranted", \
+    X(revoked_midway_pod, duplicated, DELETE_WORKER, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
     X(revoked_pending, copied, DELETE_TEMPORARY_PVC, Pending, "CloneNotGranted", \
       (o->temporary_pvc.phase = DC_TEMPORARY_PVC_PENDING, o->volume.exists = o->origin.granted = false)) \
@@ -525,7 +525,7 @@ static void at_lock_due(struct dc_observed *o)
     X(again_copied, copying, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
       (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2")) \
     X(again_copying, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
-    X(again_pod, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
+    X(again_pod, duplicated, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
     X(again_given, cloned, REST, Rebinding, "Rebinding", \
       (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2", o->volume.claim_uid = "u-1")) \
     X(of_unknown, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", o->temporary_pvc.origin = "") \
@@ -570,21 +570,21 @@ static void at_lock_due(struct dc_observed *o)
        o->origin.node = o->agents.source_node = "node-2")) \
     X(immediate_no_node, clone, REST, Pending, "NoNode", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->agents.new_node = "")) \
-    X(device_clone, second_volume, CLONE_DEVICE, Provisioning, "CloningDevice", \
+    X(device_clone, duplicate_pv, CLONE_DEVICE, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
-    X(device_awaited, second_volume, REST, Provisioning, "CloningDevice", \
+    X(device_awaited, duplicate_pv, REST, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
-    X(device_cloned, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+    X(device_cloned, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->copy_source.device = DC_DEVICE_CLONE_READY) \
-    X(device_shared, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "DeviceShared", \
+    X(device_shared, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "DeviceShared", \
       o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
-    X(journal_skipped, twinned, DELETE_WORKER, Pending, "JournalNotReplayed", \
+    X(journal_skipped, duplicated, DELETE_WORKER, Pending, "JournalNotReplayed", \
       (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
-    X(journal_replayed, twinned, REST, Filling, "Filling", \
+    X(journal_replayed, duplicated, REST, Filling, "Filling", \
       o->origin.skips_journal = o->temporary_pvc.replays_journal = true) \
-    X(journal_with_group, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+    X(journal_with_group, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.skips_journal = o->worker.sets_fs_group = true) \
-    X(journal_without_group, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+    X(journal_without_group, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.skips_journal = true) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
@@ -606,9 +606,9 @@ static void at_lock_due(struct dc_observed *o)
     X(lazy_node_gone, cloned, RECORD_FILL, NONE, "", LAZY; o->temporary_pvc.node = "node-2"; o->agents.fill_node_gone = true) \
     X(lazy_no_node, cloned, REST, Filling, "NoNode", LAZY; o->agents.suitable_node = "") \
     X(lazy_stranded, cloned, DELETE_TEMPORARY_PVC, Pending, "NodeGone", LAZY; o->agents.suitable_node = ""; o->agents.stranded = true) \
-    X(journal_not_needed, twinned, RECORD_DONE, Rebinding, "Filled", o->origin.skips_journal = true; o->fill.state = DC_FILL_SUCCEEDED) \
-    X(two_pods_done, twinned, REBIND, Rebinding, "Rebinding", o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS; o->temporary_pvc.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
-    X(scratch_stranded, twinned, DELETE_WORKER, Pending, "NodeGone", o->copy_source.stranded = true) \
+    X(journal_not_needed, duplicated, RECORD_DONE, Rebinding, "Filled", o->origin.skips_journal = true; o->fill.state = DC_FILL_SUCCEEDED) \
+    X(two_pods_done, duplicated, REBIND, Rebinding, "Rebinding", o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS; o->temporary_pvc.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
+    X(scratch_stranded, duplicated, DELETE_WORKER, Pending, "NodeGone", o->copy_source.stranded = true) \
     X(selected_node_deleted, clone, STRIP_NODE, Pending, "NodeGone", o->class.wait_for_consumer = o->agents.selected_node_gone = true; o->claim.selected_node = "node-9") \
     X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
     X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
@@ -628,7 +628,7 @@ static void at_lock_due(struct dc_observed *o)
     X(encrypted_copy, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.requested_strategy = DC_STRATEGY_COPY) \
     X(lossy, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
     X(lossy_read_only, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.offers_view = o->claim.read_only = true) \
-    X(lossy_exact_clone, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.lossy = o->origin.by_volume = true) \
+    X(lossy_exact_clone, clone, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", o->origin.lossy = o->origin.by_volume = true) \
     X(lossy_snapshot, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true) \
     X(loss_refused, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "UntestedStorage") \
     X(loss_refused_with_csi, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
@@ -649,17 +649,17 @@ static void at_lock_due(struct dc_observed *o)
     X(view_broken_after_rebind, cloned, REST, Rebinding, "Rebinding", o->view.exists = true; o->volume.claim_uid = o->claim.uid) \
     X(loss_reported, over, DROP_FINALIZER, Succeeded, "Populated", o->claim.finalizer = true; o->volume.not_preserved = "the storage does not preserve owners") \
     X(lossy_pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
-    X(static_copy, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.is_static = true; o->class.fillable_volume = "disk-7") \
-    X(volume_begin, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \
+    X(static_copy, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.is_static = true; o->class.fillable_volume = "disk-7") \
+    X(volume_begin, clone, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \
     X(volume_ready, by_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
     X(volume_going, by_volume, REST, NONE, "", o->copy_source.deleting = true) \
-    X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.second_volume_of = "other") \
+    X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.duplicate_pv_of = "other") \
     X(idle_source_is_snapshotted, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
     X(pod_without_attachment_reads_snapshot, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", NO_AGENTS; o->origin.attaches = false) \
     X(agent_without_attachment_reads_source, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.attaches = false; o->origin.lacks_read_fence = true) \
     X(scratch_replaces_duplicate, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", RESTORED) \
     X(terminating_scratch_is_not_read, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", RESTORED; o->copy_source.deleting = true) \
-    X(forbidden_duplicate_is_dropped, no_duplicates, DELETE_COPY_SOURCE, NONE, "", RESTORED; o->copy_source.second_volume_of = "v-0") \
+    X(forbidden_duplicate_is_dropped, no_duplicates, DELETE_COPY_SOURCE, NONE, "", RESTORED; o->copy_source.duplicate_pv_of = "v-0") \
     X(thick_source_is_attached, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK) \
     X(source_is_attached_without_template, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->worker.has_template = false) \
     X(source_is_attached_after_refusal, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.refused = DC_REFUSED_SNAPSHOT) \
@@ -721,7 +721,7 @@ static void at_lock_due(struct dc_observed *o)
     X(lock_ends_on_failure, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(ATTACHED); o->temporary_pvc.failed_reason = "Corrupt") \
     X(lock_without_attempt, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(ATTACHED); o->temporary_pvc.ours = false) \
     X(lock_without_fill, copied, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
-    X(lock_without_agent, twinned, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
+    X(lock_without_agent, duplicated, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
     X(lock_ends_after_cancellation, lock_due, UNLOCK_SOURCE, Failed, "ClaimDeleted", LOCK(ATTACHED); o->claim.deleting = true; o->fill.state = DC_FILL_CANCELLED) \
     X(lock_outlasts_silent_agent, lock_due, REST, Failed, "ClaimDeleted", LOCK(ATTACHED); o->claim.deleting = o->writer.unreachable = o->writer.has_other_node = true; o->fill.contact_failures = 17; o->fill.at_ms = o->now_ms; o->temporary_pvc.route.storage = DC_STORAGE_PRIVATE) \
     X(lock_of_deleted_claim, gone, UNLOCK_SOURCE, Failed, "ClaimDeleted", LOCK(MISPLACED))

@@ -24,7 +24,7 @@ TEST(only_actions_that_need_new_storage_wait_for_a_quota)
             dc_plan_needs_quota(&o, &a),
             a.kind == DC_ACT_CREATE_TEMPORARY_PVC || a.kind == DC_ACT_ASK_CACHE ||
                 a.kind == DC_ACT_SHARE_SNAPSHOT || a.kind == DC_ACT_CREATE_COPY_SOURCE ||
-                a.kind == DC_ACT_CREATE_SECOND_VOLUME || a.kind == DC_ACT_CLONE_DEVICE);
+                a.kind == DC_ACT_CREATE_DUPLICATE_PV || a.kind == DC_ACT_CLONE_DEVICE);
         o.temporary_pvc.exists = true;
         assert_false(dc_plan_needs_quota(&o, &a));
     }

@@ -73,7 +73,7 @@ static const struct scene_case a_snapshot_depends_on_the_volume_with_its_handle[
     {"another handle", "pv.spec.csi.volumeHandle=other", "source-deleted"},
     {"another driver", "pv.spec.csi.driver=other", "source-deleted"},
     {"an imported snapshot", "content.spec.source={}", ""},
-    {"only our duplicate PV remains", "pv@" DC_ANNOTATION_SECOND_VOLUME_OF "=x",
+    {"only our duplicate PV remains", "pv@" DC_ANNOTATION_DUPLICATE_PV_OF "=x",
      "depends source-deleted"},
     {"the provisioned PV decides", PV("second") "second@" DC_ANNOTATION_PROVISIONED_BY "=d",
      "depends source=second"},

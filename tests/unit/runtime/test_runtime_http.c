@@ -233,14 +233,14 @@ TEST(a_pending_request_does_not_delay_shutdown)
 
 TEST(an_address_that_is_in_use_is_an_error)
 {
-    struct dc_runtime_http *second_volume = NULL;
+    struct dc_runtime_http *duplicate_pv = NULL;
     struct dc_err err = {0};
     struct running r;
     char at[32];
 
     begin(&r);
     (void)snprintf(at, sizeof at, "127.0.0.1:%d", dc_runtime_http_port(r.http));
-    assert_int_equal(dc_runtime_http_start(at, r.runtime, r.controllers, &second_volume, &err),
+    assert_int_equal(dc_runtime_http_start(at, r.runtime, r.controllers, &duplicate_pv, &err),
                      -1);
     assert_non_null(strstr(err.msg, at));
     dc_runtime_http_stop(NULL);

@@ -163,7 +163,7 @@ static void describe_consistency(struct scene *s)
 #define HOTPLUGGED_INTO(vm) \
     POD("hp") "hp#kubevirt.io=hotplug-disk hp.metadata.ownerReferences=[{'kind':'Pod','uid':'launcher'}] " \
     "launcher.kind=Pod launcher@kubevirt.io/domain=" vm " "
-#define SECOND_VOLUME \
+#define DUPLICATE_PV \
     "logs.kind=PersistentVolumeClaim logs.spec.volumeName=pv2 logs.status.phase=Bound " \
     "pv2.kind=PersistentVolume pv2.spec={'csi':{'driver':'d'},'claimRef':{'name':'logs'}} " \
     "s.spec.source={'kind':'PersistentVolumeClaim','selector':{}} "
@@ -189,10 +189,9 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
     {"a disk is hotplugged only into the VMI",
      LOW_MEMORY OF_VM INSTANCE "vmi.spec.volumes=[{'dataVolume':{'name':'more'}}]",
      "data UntestedStorage PartialSnapshot NoGuestAgent OneVolume"},
-    {"there is no group class", SECOND_VOLUME,
-     "data logs UntestedStorage NoGroupSnapshotClass"},
+    {"there is no group class", DUPLICATE_PV, "data logs UntestedStorage NoGroupSnapshotClass"},
     {"group snapshots are not installed",
-     SECOND_VOLUME "read.volumegroupsnapshotclasses=missing",
+     DUPLICATE_PV "read.volumegroupsnapshotclasses=missing",
      "data logs UntestedStorage NoVolumeGroupSnapshots"},
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/class_test/duplicate_pv.c - reads a volume through a second PV, as a worker pod
+ * cli/doctor/class_test/duplicate_pv.c - reads a volume through a duplicate PV, as a worker pod
  * does, and checks that the volume survives the deletion of that PV.
  */
 #include "base/text/json.h"

@@ -72,7 +72,7 @@ static bool is_clone_lost(struct dc_view *v, const json_t *claim)
 bool dc_ex_is_worker_stale(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
-    const char *of = dc_json_annotation(second, DC_ANNOTATION_SECOND_VOLUME_OF);
+    const char *of = dc_json_annotation(second, DC_ANNOTATION_DUPLICATE_PV_OF);
     const char *origin = dc_placeholder_get_origin(claim);
 
     if (origin && strcmp(origin, dc_uid(volume->volume)) != 0)

@@ -194,7 +194,7 @@ void dc_ex_find_worker_objects(struct dc_view *v, struct dc_ex_volume *volume);
 void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume);
 void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                          struct dc_outcome *out);
-/* Deletes a worker's pod, PVC or second PV, unless that would harm the user's volume. */
+/* Deletes a worker's pod, PVC or duplicate PV, unless that would harm the user's volume. */
 void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const json_t *object,
                                 struct dc_outcome *out);
 /* Carries out DC_EX_REPLACE_POD and DC_EX_REMOVE_WORKER. */

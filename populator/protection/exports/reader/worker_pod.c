@@ -8,7 +8,7 @@
  * order and deleted in reverse. They are named after the volume's ID and labelled with
  * DC_LABEL_EXPORT_UID.
  *
- * Where a second PV is not permitted, the PVC is a placeholder, and the pod reads a restored
+ * Where a duplicate PV is not permitted, the PVC is a placeholder, and the pod reads a restored
  * snapshot (see shared/volumes/device_clone.h) or from a reader pod (see reader_pod.c).
  */
 #include <stdio.h>
@@ -67,9 +67,9 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
 void dc_ex_find_worker_objects(struct dc_view *v, struct dc_ex_volume *volume)
 {
     struct dc_ex_worker *w = &volume->observed.worker;
-    char second[sizeof DC_SECOND_VOLUME_PREFIX + DC_EX_ID_SIZE];
+    char second[sizeof DC_DUPLICATE_PV_PREFIX + DC_EX_ID_SIZE];
 
-    (void)snprintf(second, sizeof second, DC_SECOND_VOLUME_PREFIX "%s", volume->id);
+    (void)snprintf(second, sizeof second, DC_DUPLICATE_PV_PREFIX "%s", volume->id);
     volume->worker.pod = dc_view_get(v, DC_KUBE_POD, v->config->volumes_ns, volume->id);
     volume->worker.claim = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns, volume->id);
     volume->worker.volume = dc_view_get(v, DC_KUBE_PV, NULL, second);
@@ -182,7 +182,7 @@ static int create_pod_with_volume(struct dc_view *v, struct dc_ex_volume *volume
 static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                                      struct dc_outcome *out, struct dc_err *err)
 {
-    const struct dc_second_volume_request request = {
+    const struct dc_duplicate_pv_request request = {
         .spec = {.origin = volume->volume,
                  .volumes_ns = x->view->config->volumes_ns,
                  .claim = volume->id,
@@ -201,7 +201,7 @@ static int create_next_worker_object(const struct dc_ex_export *x, struct dc_ex_
         return create_pod(x->view, volume, NULL, out, err);
     if (volume->worker.claim)
         dc_ex_request_reader(x->view, volume, out);
-    else if (dc_launch_second_volume(x->view, &request, out, err) != 0)
+    else if (dc_launch_duplicate_pv(x->view, &request, out, err) != 0)
         return -1;
     out->step = DC_EX_STEP_WORKER;
     return 0;
@@ -225,7 +225,7 @@ void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const
                                 struct dc_outcome *out)
 {
     if (kind == DC_KUBE_PV)
-        dc_second_volume_remove(v, object, dc_working_copy(v, v->key), out);
+        dc_duplicate_pv_remove(v, object, dc_working_copy(v, v->key), out);
     else if (!dc_claim_shields_volume(v, object))
         dc_destroy(out, kind, object, dc_working_copy(v, v->key));
 }
