@@ -198,7 +198,7 @@ const char *dc_worker_name(const char *temporary_pvc_uid, char ret[DC_WORKER_NAM
 /* Label with a VolumeExport's UID, on its worker pod and that pod's PVC and PV. */
 #define DC_LABEL_EXPORT_UID "protection.decant.dev/export-uid"
 /*
- * Name prefix of the Import and PVC of a test restore (drill), and their label with the
+ * Name prefix of the Import and PVC of a restore test (drill), and their label with the
  * VolumeExport's UID.
  */
 #define DC_DRILL_PREFIX   "drill-"

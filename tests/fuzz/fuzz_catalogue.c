@@ -25,7 +25,7 @@ static const char *choose_answer(const struct dc_store_call *call)
         return answers[LIST];
     if (dc_ends_with(path, DC_BACKUP_OWNER))
         return answers[MARK];
-    if (dc_ends_with(path, DC_BACKUP_VERDICT))
+    if (dc_ends_with(path, DC_BACKUP_DRILL_FILE))
         return answers[VERDICT];
     if (dc_ends_with(path, DC_CHAIN_ENDING))
         return answers[INDEX];

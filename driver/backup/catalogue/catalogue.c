@@ -32,7 +32,7 @@ const char *dc_backup_describe_damage(const struct dc_backup *b)
 {
     if (b->is_newer)
         return "";
-    return b->state == DC_BACKUP_DAMAGED ? b->problem : b->verdict.damage;
+    return b->state == DC_BACKUP_DAMAGED ? b->problem : b->drill.damage;
 }
 
 const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struct dc_backup *b)
@@ -40,13 +40,13 @@ const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struc
     if (c->top.key && !b->encrypted)
         return "it is not encrypted, so anybody who can write to the bucket could have created "
                "it";
-    return b->problem[0] ? b->problem : b->verdict.damage;
+    return b->problem[0] ? b->problem : b->drill.damage;
 }
 
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     return (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_PARTIAL) &&
-           !dc_backup_describe_problem(c, b)[0] && !b->verdict.is_suspect && !b->is_newer;
+           !dc_backup_describe_problem(c, b)[0] && !b->drill.is_suspect && !b->is_newer;
 }
 
 const char *dc_backup_state_name(const struct dc_backup *b)
@@ -63,7 +63,7 @@ const char *dc_backup_state_name(const struct dc_backup *b)
 
     if (b->is_newer)
         return names[DC_BACKUP_NEWER];
-    if (b->has_manifests && b->verdict.damage[0])
+    if (b->has_manifests && b->drill.damage[0])
         return names[DC_BACKUP_DAMAGED];
     if (b->is_archived && (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_UNREADABLE))
         return "archived";
@@ -171,8 +171,8 @@ static int record_object(void *arg, const struct dc_object *o, struct dc_err *er
 }
 
 /*
- * Records an object version. Versions arrive newest first, so the oldest wins. Holds and test
- * restore results are skipped, because they change over time.
+ * Records an object version. Versions arrive newest first, so the oldest wins. Holds and
+ * restore test results are skipped, because they change over time.
  */
 static int record_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
@@ -180,7 +180,7 @@ static int record_version(void *arg, const struct dc_object *v, struct dc_err *e
 
     if (v->kind != DC_OBJECT_DIRECTORY)
         return v->kind == DC_OBJECT_DELETE_MARKER || dc_ends_with(v->name, DC_BACKUP_HOLD) ||
-                       dc_ends_with(v->name, DC_BACKUP_VERDICT)
+                       dc_ends_with(v->name, DC_BACKUP_DRILL_FILE)
                    ? 0
                    : record_object(arg, v, err);
     if (l->is_below)
@@ -213,7 +213,7 @@ static bool describe_directory(const char *directory, json_t *objects, struct dc
     json_object_foreach (objects, name, object) {
         const int64_t modified_s = dc_json_int(object, "modified");
 
-        if (!b.has_manifests && strcmp(name, DC_BACKUP_VERDICT) != 0)
+        if (!b.has_manifests && strcmp(name, DC_BACKUP_DRILL_FILE) != 0)
             b.stored_s =
                 dc_backup_is_manifests(name) ? modified_s : DC_MAX(b.stored_s, modified_s);
         b.has_manifests = b.has_manifests || dc_backup_is_manifests(name);

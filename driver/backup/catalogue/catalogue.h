@@ -5,7 +5,7 @@
  *
  *   catalogue.c    lists all objects and orders the backups
  *   manifests.c    loads a backup's manifests
- *   read_backup.c  derives a backup's state from its marker, manifests, verdict and indexes
+ *   read_backup.c  derives a backup's state from its marker, manifests, drill file and indexes
  *
  * With `reads_oldest_version`, the catalogue shows the oldest version of each object, ignoring
  * later writes and deletions. An unreachable store is never reported as an empty catalogue or a
@@ -15,7 +15,7 @@
 
 #include "age/keys.h"
 #include "base/text/json.h"
-#include "catalogue/restore_test_result.h"
+#include "catalogue/drill_file.h"
 #include "push/ownership/directory_ownership.h"
 #include "push/store_directory.h"
 
@@ -77,7 +77,7 @@ struct dc_backup {
     unsigned
         losses; /* The losses that degrade it (chain/losses.h). They do not change `state`. */
     char key[DC_AGE_KEY_NAME];
-    struct dc_verdict verdict;
+    struct dc_drill_file drill;
     /* The first problem found, if the backup is damaged or cannot be read or decrypted. */
     char problem[400];
     /* The error kind, if the backup cannot be read or decrypted. */
@@ -147,7 +147,7 @@ bool dc_backup_shares_schedule(const char *name, const char *other);
  */
 bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *earlier);
 /*
- * Describes the damage found by reading the catalogue or by a test restore (drill). Returns ""
+ * Describes the damage found by reading the catalogue or by a restore test (drill). Returns ""
  * if none is known.
  */
 const char *dc_backup_describe_damage(const struct dc_backup *b);

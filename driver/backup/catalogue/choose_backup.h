@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/choose_backup.h - chooses the backup to use for populating a PVC or for a test
- * restore.
+ * catalogue/choose_backup.h - chooses the backup to use for populating a PVC or for a restore
+ * test.
  *
  * A bad backup is never silently replaced by an older one. "No backup exists" requires positive
  * evidence, because a volume that wrongly starts empty is backed up too, and its backups would

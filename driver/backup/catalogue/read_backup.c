@@ -561,22 +561,22 @@ static void apply_cached_summary(struct dc_backup *b)
 }
 
 /* A volume that is pushed later changes the backup, so earlier results do not describe it. */
-static void parse_verdict(struct dc_backup *b, const char *text)
+static void parse_drill_file(struct dc_backup *b, const char *text)
 {
-    struct dc_verdict verdict;
+    struct dc_drill_file drill;
     const char *volume;
     json_t *push;
 
-    dc_verdict_parse(text, &verdict);
+    dc_drill_file_parse(text, &drill);
     json_object_foreach (b->pushes, volume, push)
-        if (dc_json_int(push, "time") >= verdict.tried_s)
+        if (dc_json_int(push, "time") >= drill.tried_s)
             return;
-    b->verdict = verdict;
+    b->drill = drill;
 }
 
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
-    dc_autofree char *verdict = NULL;
+    dc_autofree char *drill = NULL;
     const json_t *volume;
     size_t i;
 
@@ -586,12 +586,13 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     b->needs = json_array();
     if (!b->needs)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (read_marker(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
+    if (read_marker(c, b, err) != 0 ||
+        read_text(c, b, DC_BACKUP_DRILL_FILE, &drill, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
         return -1;
-    if (verdict)
-        parse_verdict(b, verdict);
+    if (drill)
+        parse_drill_file(b, drill);
     if (b->summary)
         apply_cached_summary(b);
     json_array_foreach (b->summary ? NULL : b->volumes, i, volume)

@@ -50,7 +50,7 @@ static json_t *hash_listing(json_t *objects)
 }
 
 /*
- * Hashes the listing without the hold and the test restore result, which do not affect
+ * Hashes the listing without the hold and the restore test result, which do not affect
  * dependent backups.
  */
 static json_t *hash_data_listing(const struct dc_backup *b)
@@ -58,7 +58,7 @@ static json_t *hash_data_listing(const struct dc_backup *b)
     dc_autojson json_t *objects = json_copy(b->objects);
 
     (void)json_object_del(objects, DC_BACKUP_HOLD);
-    (void)json_object_del(objects, DC_BACKUP_VERDICT);
+    (void)json_object_del(objects, DC_BACKUP_DRILL_FILE);
     return hash_listing(objects);
 }
 

@@ -62,7 +62,7 @@ static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup 
 /* A drill or "decant backups verify" has read all of it. */
 static bool is_verified(const struct dc_backup *b)
 {
-    return b->verdict.restored_s > 0;
+    return b->drill.restored_s > 0;
 }
 
 /*

@@ -8,7 +8,7 @@
  *   manifests.yaml       completes the backup, which is never rewritten afterwards
  *   manifests.yaml.age   replaces manifests.yaml in an encrypted backup
  *   .decant-hold         optional, any content: protects the backup and its bases
- *   .decant-drill        optional: the result of test restores
+ *   .decant-drill        optional: the result of restore tests
  *
  * "decant push" writes neither .decant-owner nor manifests. It first writes a marker for each
  * volume, and the volume's index completes the backup:
@@ -22,7 +22,7 @@
 #define DC_BACKUP_OWNER         ".decant-owner"
 #define DC_BACKUP_ETAGS         ".decant-etags"
 #define DC_BACKUP_HOLD          ".decant-hold"
-#define DC_BACKUP_VERDICT       ".decant-drill"
+#define DC_BACKUP_DRILL_FILE    ".decant-drill"
 #define DC_BACKUP_MANIFESTS     "manifests.yaml"
 #define DC_BACKUP_MANIFESTS_AGE "manifests.yaml.age"
 #define DC_BACKUP_PUSH          ".decant-push"

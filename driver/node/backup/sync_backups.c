@@ -256,24 +256,24 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
     return 0;
 }
 
-static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
+static int sync_drill_file(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
     const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
-    struct dc_verdict *v = &b->verdict;
+    struct dc_drill_file *v = &b->drill;
 
     if (!known || known->drill_time < v->tried_s || b->is_newer)
         return 0;
     if (known->drill_time > v->tried_s) {
-        *v = (struct dc_verdict){.tried_s = known->drill_time,
-                                 .restored_s = known->restore_time};
+        *v = (struct dc_drill_file){.tried_s = known->drill_time,
+                                    .restored_s = known->restore_time};
         (void)snprintf(v->damage, sizeof v->damage, "%s", known->damage);
     } else if (!known->suspect || v->is_suspect) {
         return 0;
     }
     v->is_suspect = known->suspect;
     if (!b->has_manifests || b->state == DC_BACKUP_UNREADABLE ||
-        dc_verdict_write(&directory, v, err) == 0)
+        dc_drill_file_write(&directory, v, err) == 0)
         return 0;
     return dc_wrap(err, "record the restore test of %s", b->name);
 }
@@ -312,14 +312,14 @@ static int apply_retention(struct sync *s, struct dc_err *err)
  * Versions before 0.3.0 kept restore test results only in the cluster, so adopted backups may
  * have lost them.
  */
-static bool may_lack_verdicts(const struct sync *s)
+static bool may_lack_drill_files(const struct sync *s)
 {
     const struct dc_backup *last = NULL;
 
     dc_catalogue_foreach (&s->c, b)
         last = dc_backup_is_owned_and_good(&s->c, b) ? b : last;
     return s->req->has_only_adopted && last && last->record.time_s == 0 &&
-           last->verdict.restored_s == 0;
+           last->drill.restored_s == 0;
 }
 
 static void record_lock(struct sync *s, const struct dc_backup *b, int64_t until_s)
@@ -437,9 +437,9 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
     m->stored_bytes = b->bytes;
     m->completion_time = b->record.time_s > 0 ? b->record.time_s : b->stored_s;
     m->continues = dc_catalogue_is_mid_chain(&s->c, b);
-    m->drill_time = b->verdict.tried_s;
-    m->restore_time = b->verdict.restored_s;
-    m->suspect = b->verdict.is_suspect;
+    m->drill_time = b->drill.tried_s;
+    m->restore_time = b->drill.restored_s;
+    m->suspect = b->drill.is_suspect;
     m->is_last_verified =
         b->keep_reason && strcmp(b->keep_reason, DC_OUTDATED_LAST_VERIFIED) == 0;
     for (unsigned period = 0; period < DC_PERIODS; period++)
@@ -569,10 +569,10 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
     dc_catalogue_foreach (&s.c, b)
         if (is_stored(b) &&
             ((sync_hold(&s, b, err) != 0 && defer_permanent_error(&s, err) != 0) ||
-             (sync_verdict(&s, b, err) != 0 && defer_permanent_error(&s, err) != 0)))
+             (sync_drill_file(&s, b, err) != 0 && defer_permanent_error(&s, err) != 0)))
             return -1;
     s.keeping.now_s = dc_store_now(o->store);
-    if (may_lack_verdicts(&s))
+    if (may_lack_drill_files(&s))
         s.keeping.rules = (struct dc_retention){0};
     const bool deletes = s.req->deletes || s.req->deletes_with_any_agent;
     if (apply_retention(&s, err) != 0 || (deletes && delete_outdated(&s, err) != 0))

@@ -484,7 +484,7 @@ static void copy_clone_annotations(struct dc_kube_patch *patch, const json_t *te
         set_annotation(patch, DC_ANNOTATION_VIEW_OF, json_string(dc_text(view_of)));
 }
 
-/* Whether a drill (a test restore of a backup) created this PVC. */
+/* Whether a drill (a restore test of a backup) created this PVC. */
 static bool belongs_to_drill(const json_t *claim)
 {
     const char *name = dc_json_text_or_empty(claim, "metadata.name");

@@ -20,7 +20,7 @@ static int list_backups(struct bucket *b, struct dc_err *err)
         bucket_add(b, each->is_incremental, "incremental");
         bucket_add(b, each->encrypted, "encrypted");
         bucket_add(b, each->is_archived, "archived");
-        bucket_add(b, json_object_get(each->objects, DC_BACKUP_VERDICT), "tested");
+        bucket_add(b, json_object_get(each->objects, DC_BACKUP_DRILL_FILE), "tested");
         bucket_add(b, bucket_has(b, "show-times"), "time=%lld stored=%lld",
                    (long long)each->time_s, (long long)each->stored_s);
         bucket_add(b, bucket_has(b, "show-bytes"), "bytes=%llu",

@@ -72,7 +72,7 @@ static void add_backup(struct dc_catalogue *c, json_t *item)
         .volumes = json_array(),
         .error_kind = DC_DENIED,
         .missing = json_incref(json_object_get(item, "missing")),
-        .verdict.is_suspect = dc_json_bool(item, "suspect"),
+        .drill.is_suspect = dc_json_bool(item, "suspect"),
         .lineages = dc_json_bool(item, "old") ? NULL : json_incref(json_object_get(item, "v"))};
     while (strcmp(dc_backup_state_name(b), state ? state : "complete") != 0)
         b->state++;

@@ -37,7 +37,7 @@ static void add_trait(struct dc_backup *b, char trait)
     if (trait == '-')
         b->missing = json_pack("[s]", "data");
     if (trait == '?')
-        b->verdict.damage[0] = trait;
+        b->drill.damage[0] = trait;
     if (trait == '0')
         b->lineages = json_pack("{ss}", "data", "start=empty line=new");
     if (trait == '$')
@@ -50,9 +50,9 @@ static void add_trait(struct dc_backup *b, char trait)
         b->needs = json_pack("[s]", "Z");
     if (trait == '+')
         b->name = "W-19700102-000000";
-    b->verdict.is_suspect |= trait == '~';
+    b->drill.is_suspect |= trait == '~';
     b->losses |= trait == '<';
-    b->verdict.restored_s |= trait == '=';
+    b->drill.restored_s |= trait == '=';
     b->is_being_deleted |= trait == ';';
     b->is_newer |= trait == ')';
     b->needs_unknown |= trait == ')';
@@ -397,15 +397,15 @@ TEST(a_damaged_day_does_not_count)
 
 TEST(a_verdict_that_is_not_understood_is_a_suspicion)
 {
-    struct dc_verdict v;
+    struct dc_drill_file v;
 
-    dc_verdict_parse(
+    dc_drill_file_parse(
         "decant-drill 1\ntried 7\nrestored 5\nsuspect 0\nlater x\ndamage a\tb\nend\n", &v);
     assert_true(v.tried_s == 7 && v.restored_s == 5 && !v.is_suspect);
     assert_string_equal(v.damage, "a?b");
-    dc_verdict_parse("decant-drill 1\ntried 7\nrestored 5\nsuspect 0\n", &v);
+    dc_drill_file_parse("decant-drill 1\ntried 7\nrestored 5\nsuspect 0\n", &v);
     assert_true(v.is_suspect && v.restored_s == 0);
-    dc_verdict_parse("decant-drill 2\nsuspect 0\nend\n", &v);
+    dc_drill_file_parse("decant-drill 2\nsuspect 0\nend\n", &v);
     assert_true(v.is_suspect);
 }
 

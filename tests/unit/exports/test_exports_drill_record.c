@@ -29,10 +29,10 @@ static bool change_list(const struct scene *s, json_t *list)
                                            [DC_EX_RESTORED] = "restored",
                                            [DC_EX_DAMAGED] = "damaged"};
 
-    for (enum dc_ex_verdict v = 0; v < DC_LEN(verdicts); v++)
+    for (enum dc_ex_drill_outcome v = 0; v < DC_LEN(verdicts); v++)
         if (dc_json_str(s->objects, verdicts[v]))
-            return dc_ex_record_verdict(list, dc_json_str(s->objects, verdicts[v]), v, "why",
-                                        5);
+            return dc_ex_record_drill_outcome(list, dc_json_str(s->objects, verdicts[v]), v,
+                                              "why", 5);
     return dc_ex_inherit_suspicion(list);
 }
 

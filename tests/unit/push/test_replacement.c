@@ -496,7 +496,7 @@ static void record_damage(void)
         dc_asprintf("decant-drill 1\ntried %lld\nsuspect 0\ndamage rotten\nend\n",
                     (long long)(dc_clock_wall_ms() / 1000));
 
-    (void)memory_bucket_put(&t.bucket, "/day/" DC_BACKUP_VERDICT, text, strlen(text));
+    (void)memory_bucket_put(&t.bucket, "/day/" DC_BACKUP_DRILL_FILE, text, strlen(text));
 }
 
 static void record_damage_a_second_later(void)
@@ -506,7 +506,7 @@ static void record_damage_a_second_later(void)
     DC_AUTO(close_reader) struct reader r = {0};
     read_catalogue(&r, NULL);
     assert_string_equal(dc_backup_state_name(&r.catalogue.backups[0]), "complete");
-    assert_string_equal(r.catalogue.backups[0].verdict.damage, "rotten");
+    assert_string_equal(r.catalogue.backups[0].drill.damage, "rotten");
 }
 
 TEST(a_test_during_the_upload_describes_only_the_old_backup)

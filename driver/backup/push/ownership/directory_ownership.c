@@ -322,7 +322,7 @@ struct removal_state {
     bool may_hide;
     /* Results of the latest listing. */
     struct found {
-        bool has_marker, has_manifests, has_index, has_hold, has_verdict;
+        bool has_marker, has_manifests, has_index, has_hold, has_drill_file;
         unsigned count; /* Existing objects that the marker lists. */
         uint64_t bytes; /* Total size of the volume data and indexes among them. */
     } found;
@@ -338,7 +338,7 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     r->found.has_marker |= strcmp(name, r->marker) == 0;
     r->found.has_manifests |= is_manifests;
     r->found.has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
-    r->found.has_verdict |= strcmp(name, DC_BACKUP_VERDICT) == 0;
+    r->found.has_drill_file |= strcmp(name, DC_BACKUP_DRILL_FILE) == 0;
     r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
     if (!r->text || !dc_marker_has_object(r->text, name))
         return 0;
@@ -475,7 +475,7 @@ static bool uses_multipart_upload(const char *name)
 }
 
 /*
- * Deletes the test restore result, which no marker lists. Its versions remain if the bucket
+ * Deletes the restore test result, which no marker lists. Its versions remain if the bucket
  * locks all objects by default.
  */
 static int remove_test_result(const struct removal_state *r, struct dc_err *err)
@@ -484,11 +484,11 @@ static int remove_test_result(const struct removal_state *r, struct dc_err *err)
     struct dc_err ignored = {0};
     bool had;
 
-    if (!r->found.has_verdict || strcmp(r->marker, DC_BACKUP_HOLD) == 0 ||
+    if (!r->found.has_drill_file || strcmp(r->marker, DC_BACKUP_HOLD) == 0 ||
         (r->version[0] &&
-         dc_own_versions_remove(&all, DC_BACKUP_VERDICT, "", &had, &ignored) == 0))
+         dc_own_versions_remove(&all, DC_BACKUP_DRILL_FILE, "", &had, &ignored) == 0))
         return 0;
-    return dc_directory_remove_object(r->directory, DC_BACKUP_VERDICT, err);
+    return dc_directory_remove_object(r->directory, DC_BACKUP_DRILL_FILE, err);
 }
 
 /*

@@ -270,7 +270,7 @@ static int check_reserved_name(const struct dc_store_directory *f, struct dc_err
                                           DC_BACKUP_ETAGS,
                                           DC_BACKUP_PUSH,
                                           DC_BACKUP_OWNER,
-                                          DC_BACKUP_VERDICT};
+                                          DC_BACKUP_DRILL_FILE};
 
     for (size_t i = 0; i < DC_LEN(endings); i++)
         if (dc_ends_with(f->store->name, endings[i]))

@@ -42,7 +42,7 @@ static json_t *describe_backup(const struct dc_catalogue *c, const struct dc_bac
 
     dc_clock_rfc3339(b->time_s * 1000, false, time);
     dc_clock_rfc3339(b->stored_s * 1000, false, stored);
-    dc_clock_rfc3339(b->verdict.restored_s * 1000, false, restored);
+    dc_clock_rfc3339(b->drill.restored_s * 1000, false, restored);
     return json_pack(
         "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so so so so?}", "name",
         b->name, "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
@@ -52,8 +52,8 @@ static json_t *describe_backup(const struct dc_catalogue *c, const struct dc_bac
         "owner_name", copy_text_json(b->owner.owner_name), "problem",
         copy_text_json(b->problem[0] ? b->problem : dc_backup_describe_damage(b)), "key",
         copy_text_json(b->key), "time_zone", copy_text_json(b->record.zone), "restored",
-        b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect,
-        "lineage", b->lineages, "indications", copy_text_json(b->record.indications), "sources",
+        b->drill.restored_s > 0 ? restored : NULL, "suspect", b->drill.is_suspect, "lineage",
+        b->lineages, "indications", copy_text_json(b->record.indications), "sources",
         describe_sources(b), "last_copy_of", backups_list_last_copies(c, b), "losses",
         dc_losses_to_json(b->losses));
 }
@@ -78,10 +78,10 @@ static json_t *describe_problem(const struct dc_backup *b)
 
     if (b->is_newer)
         return json_string(DC_BACKUP_NEWER_TEXT);
-    if (b->verdict.damage[0] && b->state != DC_BACKUP_DAMAGED)
+    if (b->drill.damage[0] && b->state != DC_BACKUP_DAMAGED)
         return json_sprintf(
             "%s%s", backups_has_failed_verify(b) ? "" : "a drill could not restore it: ",
-            b->verdict.damage);
+            b->drill.damage);
     if (b->state == DC_BACKUP_PARTIAL)
         return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
     if (!b->problem[0] && b->losses)
@@ -117,7 +117,7 @@ static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
     dc_clock_rfc3339(b->time_s * 1000, false, time);
     return json_pack(
         "[s s o s s o o o]", "", b->name,
-        describe_state(dc_backup_state_name(b), b->verdict.is_suspect, b->encrypted, b->held),
+        describe_state(dc_backup_state_name(b), b->drill.is_suspect, b->encrypted, b->held),
         time, dc_size_text(b->bytes, size), json_sprintf("%zu", json_array_size(b->volumes)),
         describe_base(c, b), describe_problem(b));
 }

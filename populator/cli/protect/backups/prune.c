@@ -208,8 +208,8 @@ static int read_again(struct prune *p, struct dc_err *err)
     dc_catalogue_foreach (&before, earlier) {
         struct dc_backup *b = dc_catalogue_find(c, earlier->name);
 
-        if (b && b->verdict.tried_s < earlier->verdict.tried_s)
-            b->verdict = earlier->verdict;
+        if (b && b->drill.tried_s < earlier->drill.tried_s)
+            b->drill = earlier->drill;
     }
     if (dc_catalogue_apply_retention(&p->keeping, c, err) != 0)
         return -1;

@@ -143,7 +143,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
         return refuse_backup(r, err);
     if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0)
         return dc_wrap(err, "%s", b->name);
-    if (!r->store.settings->salvage && b->verdict.damage[0] &&
+    if (!r->store.settings->salvage && b->drill.damage[0] &&
         reverify_damaged_backup(r, err) != 0)
         return -1;
     print_omissions(r->manifests.text);

@@ -55,7 +55,7 @@ static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64
 
 bool backups_has_failed_verify(const struct dc_backup *b)
 {
-    return dc_starts_with(b->verdict.damage, DAMAGE_PREFIX);
+    return dc_starts_with(b->drill.damage, DAMAGE_PREFIX);
 }
 
 /*
@@ -67,18 +67,18 @@ static void record_result(struct backups_store *store, struct dc_backup *b,
 {
     const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
     const int64_t now_s = dc_store_now(store->objects);
-    struct dc_verdict *v = &b->verdict;
+    struct dc_drill_file *v = &b->drill;
     struct dc_err err = {0};
 
     if (b->state == DC_BACKUP_DAMAGED || b->is_newer ||
         (v->damage[0] && !backups_has_failed_verify(b)))
         return;
-    *v = (struct dc_verdict){.tried_s = DC_MAX(now_s, v->tried_s + 1),
-                             .restored_s = damage->kind == DC_OK ? now_s : v->restored_s};
+    *v = (struct dc_drill_file){.tried_s = DC_MAX(now_s, v->tried_s + 1),
+                                .restored_s = damage->kind == DC_OK ? now_s : v->restored_s};
     if (damage->kind != DC_OK)
         (void)snprintf(v->damage, sizeof v->damage, DAMAGE_PREFIX "%.270s", damage->msg);
     if (b->owner.owner[0] && !store->settings->oldest_versions &&
-        dc_verdict_write(&directory, v, &err) != 0)
+        dc_drill_file_write(&directory, v, &err) != 0)
         copy_print_line(stderr,
                         "decant backups %s: warning: the result for %s could not be recorded "
                         "in the bucket: %s",

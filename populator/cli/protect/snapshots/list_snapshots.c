@@ -119,7 +119,7 @@ static bool is_backup_of(const json_t *export, const struct snapshot *s)
            cli_is_export_of_schedule(export, s->name);
 }
 
-/* Summarise the export's test restores (drills). Returns NULL if it has none. */
+/* Summarise the export's restore tests (drills). Returns NULL if it has none. */
 static json_t *describe_drills(const json_t *export, int64_t now_ms)
 {
     const json_t *proven = dc_json_condition(export, "Proven");
@@ -203,7 +203,7 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
 }
 
 /*
- * Append the age of a backup or test restore, and its message unless the boolean field named by
+ * Append the age of a backup or restore test, and its message unless the boolean field named by
  * `good` is true.
  */
 static void write_age(const json_t *item, const char *field, const char *good,

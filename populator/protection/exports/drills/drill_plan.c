@@ -141,11 +141,11 @@ static void test_next_older_backup(struct dc_ex_drill *d)
         end_drill(d, NULL);
 }
 
-static void record_drill_result(struct dc_ex_drill *d, enum dc_ex_verdict verdict,
+static void record_drill_result(struct dc_ex_drill *d, enum dc_ex_drill_outcome outcome,
                                 const char *why)
 {
     d->incomplete |=
-        !dc_ex_record_verdict(d->list, get_backup(d), verdict, why, dc_ex_now(d->view));
+        !dc_ex_record_drill_outcome(d->list, get_backup(d), outcome, why, dc_ex_now(d->view));
 }
 
 static void record_backup_passed(struct dc_ex_drill *d, struct dc_outcome *out)

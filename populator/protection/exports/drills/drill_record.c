@@ -145,8 +145,9 @@ static bool mark_chain_suspect(json_t *list, size_t member)
     return true;
 }
 
-bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict verdict,
-                          const char *why, int64_t now_s)
+bool dc_ex_record_drill_outcome(json_t *list, const char *name,
+                                enum dc_ex_drill_outcome outcome, const char *why,
+                                int64_t now_s)
 {
     const size_t at = find_entry(list, name);
     json_t *entry = replace_entry(list, at);
@@ -158,10 +159,10 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
     if (!dc_json_put(entry, "drillTime",
                      dc_time_to_json(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
         return false;
-    if (verdict == DC_EX_UNDECIDED)
+    if (outcome == DC_EX_UNDECIDED)
         return true;
     (void)json_object_del(entry, "suspect");
-    if (verdict == DC_EX_RESTORED) {
+    if (outcome == DC_EX_RESTORED) {
         (void)json_object_del(entry, "damage");
         return dc_json_put(entry, "restoreTime", dc_time_to_json(now_s));
     }

@@ -40,10 +40,11 @@ const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list,
  */
 const json_t *dc_ex_find_backup_awaiting_drill(const json_t *list);
 
-enum dc_ex_verdict { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
+enum dc_ex_drill_outcome { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
 /* Records a drill's result for a backup in the list. `why` describes any damage. */
-bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict verdict,
-                          const char *why, int64_t now_s);
+bool dc_ex_record_drill_outcome(json_t *list, const char *name,
+                                enum dc_ex_drill_outcome outcome, const char *why,
+                                int64_t now_s);
 /*
  * Marks the latest backup as suspect if damage was found in its chain while it was being
  * stored.

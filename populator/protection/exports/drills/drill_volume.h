@@ -37,7 +37,7 @@ int dc_ex_drill_read_volumes(const json_t *export,
                              const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
                              struct dc_err *err);
 
-/* Observes the test restore of `volume`, an entry from dc_ex_drill_read_volumes(). */
+/* Observes the restore test of `volume`, an entry from dc_ex_drill_read_volumes(). */
 void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const char *name,
                                 const json_t *volume, struct dc_ex_drill_volume *ret);
 /* Creates the Import, or the PVC if the Import exists. */

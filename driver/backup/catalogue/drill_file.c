@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/restore_test_result.c - reads and writes the test restore result stored with a
+ * catalogue/drill_file.c - reads and writes the restore test result stored with a
  * backup.
  */
-#include "catalogue/restore_test_result.h"
+#include "catalogue/drill_file.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -15,9 +15,9 @@
 
 #define FIRST_LINE "decant-drill 1\n"
 
-void dc_verdict_parse(const char *text, struct dc_verdict *ret)
+void dc_drill_file_parse(const char *text, struct dc_drill_file *ret)
 {
-    *ret = (struct dc_verdict){.is_suspect = true};
+    *ret = (struct dc_drill_file){.is_suspect = true};
     if (!dc_marker_is_complete(text, FIRST_LINE))
         return;
     ret->tried_s = dc_marker_get_time(text, "\ntried ");
@@ -26,8 +26,8 @@ void dc_verdict_parse(const char *text, struct dc_verdict *ret)
     dc_marker_get_value(text, "\ndamage ", ret->damage, sizeof ret->damage);
 }
 
-int dc_verdict_write(const struct dc_store_directory *f, const struct dc_verdict *v,
-                     struct dc_err *err)
+int dc_drill_file_write(const struct dc_store_directory *f, const struct dc_drill_file *v,
+                        struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
 
@@ -36,5 +36,6 @@ int dc_verdict_write(const struct dc_store_directory *f, const struct dc_verdict
     dc_marker_add_line(&text, "\ndamage ", v->damage);
     if (dc_marker_end(&text, err) != 0)
         return -1;
-    return dc_put_text(f, &text, &(struct dc_written_object){.name = DC_BACKUP_VERDICT}, err);
+    return dc_put_text(f, &text, &(struct dc_written_object){.name = DC_BACKUP_DRILL_FILE},
+                       err);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/restore_test_result.h - the result of a backup's test restores (drills) and of
- * "decant backups verify", stored in DC_BACKUP_VERDICT:
+ * catalogue/drill_file.h - the result of a backup's restore tests (drills) and of
+ * "decant backups verify", stored in DC_BACKUP_DRILL_FILE:
  *
  *   decant-drill 1
  *   tried SECONDS
@@ -15,7 +15,7 @@
 #include "push/store_directory.h"
 
 /* Zeroed if the backup has never been tested. Times are Unix times, or 0 for never. */
-struct dc_verdict {
+struct dc_drill_file {
     int64_t tried_s, restored_s;
     bool is_suspect;  /* Another backup in the same chain is damaged. */
     char damage[300]; /* Description of the damage found, or "". */
@@ -25,6 +25,6 @@ struct dc_verdict {
  * Parses a stored result. Truncated text or a newer format might have reported damage, so it
  * marks the backup as suspect.
  */
-void dc_verdict_parse(const char *text, struct dc_verdict *ret);
-int dc_verdict_write(const struct dc_store_directory *f, const struct dc_verdict *v,
-                     struct dc_err *err);
+void dc_drill_file_parse(const char *text, struct dc_drill_file *ret);
+int dc_drill_file_write(const struct dc_store_directory *f, const struct dc_drill_file *v,
+                        struct dc_err *err);
