@@ -28,7 +28,7 @@
 #include "node/tasks/tasks.h"
 #include "push/object.h"
 #include "push/push.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "rpc/msg.h"
 
 static bool never(void *arg)
@@ -74,9 +74,9 @@ static int reserve_folder(const struct dc_push_object *o, bool replaces, char **
                                           .replaces = replaces ? words[1] : "",
                                           .zone = getenv("ZONE"),
                                           .since = ""};
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
 
-    if (dc_push_reserve_directory(o, &wanted, &found, err) != 0)
+    if (dc_push_reserve_prefix(o, &wanted, &found, err) != 0)
         return -1;
     printf("%s/%s\n", found.owner, found.obstacle);
     return 0;
@@ -85,14 +85,14 @@ static int reserve_folder(const struct dc_push_object *o, bool replaces, char **
 static int remove_backup(const struct dc_push_object *o, const char *owner, const char *bytes,
                          struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_store_get_directory(o->store);
+    const struct dc_store_prefix prefix = dc_store_get_prefix(o->store);
     const struct dc_removal wanted = {.owner = owner,
                                       .is_locked = o->lock.until_s > 0,
                                       .unmarked = bytes != NULL,
                                       .unmarked_bytes = bytes ? strtoull(bytes, NULL, 10) : 0};
     struct dc_removed removed;
 
-    if (dc_owner_remove(&directory, o->store->name, &wanted, &removed, err) != 0)
+    if (dc_owner_remove(&prefix, o->store->name, &wanted, &removed, err) != 0)
         return -1;
     printf("%u/%s", removed.count, removed.keep_reason);
     if (removed.locked_until_s > 0)
@@ -110,9 +110,9 @@ static int print_object(void *arg, const struct dc_object *o, struct dc_err *err
 
 static int list_folder(const struct dc_push_object *o, struct dc_err *err)
 {
-    const struct dc_store_directory folder = dc_store_get_directory(o->store);
+    const struct dc_store_prefix folder = dc_store_get_prefix(o->store);
 
-    return dc_directory_list(&folder, "", print_object, NULL, err);
+    return dc_prefix_list(&folder, "", print_object, NULL, err);
 }
 
 static int load_text(const struct dc_push_object *o, struct dc_err *err)

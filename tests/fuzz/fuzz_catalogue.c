@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct fuzz_store store;
 
     fuzz_store_open(&store, URL, choose_answer);
-    struct dc_store_directory top = dc_store_get_directory(store.objects);
+    struct dc_store_prefix top = dc_store_get_prefix(store.objects);
     top.reads_oldest_version = fuzz_choice(&data, &size) & 1;
     for (size_t i = 0; i < ANSWERS; i++)
         answers[i] = fuzz_text(&data, &size, '\f');

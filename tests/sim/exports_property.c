@@ -176,7 +176,7 @@ static void prune(void)
     const struct dc_prune_policy rules = {
         .rules = {.last = 1, .periods[DC_DAILY] = sim_random(2)}};
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_directory top = dc_store_get_directory(store);
+    const struct dc_store_prefix top = dc_store_get_prefix(store);
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     struct dc_err err = {0};
 
@@ -291,14 +291,11 @@ static void push_changes(void)
     if (!stored)
         return;
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_directory folder = dc_store_get_directory(store);
+    const struct dc_store_prefix folder = dc_store_get_prefix(store);
     const struct dc_replaced_backup none = {0};
     DC_AUTO(dc_push_marker_done)
-    struct dc_push_marker marker = {.directory = &folder,
-                                    .old = &none,
-                                    .data = "data.changes",
-                                    .since = base,
-                                    .source = ""};
+    struct dc_push_marker marker = {
+        .prefix = &folder, .old = &none, .data = "data.changes", .since = base, .source = ""};
 
     assert_true(dc_push_marker_begin(&marker, &err) == 0 &&
                 dc_chain_add_object(&index, sim_text("../%s", strstr(blocks, base)),
@@ -317,7 +314,7 @@ static void check_choice(void)
     const struct dc_backup_criteria wish = {
         .own_latest = "", .schedule = "db", .volume = "data", .up_to = "", .chosen = ""};
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_directory top = dc_store_get_directory(store);
+    const struct dc_store_prefix top = dc_store_get_prefix(store);
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     struct dc_backup *chosen = NULL;
     struct dc_err err = {0};

@@ -48,8 +48,8 @@ int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
         b->is_ours = is_owned(wanted, b);
         if (b->is_ours || !should_adopt(c, wanted, b))
             continue;
-        const struct dc_store_directory directory = dc_catalogue_directory(c, b);
-        if (dc_owner_take_over(&directory, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
+        const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
+        if (dc_owner_take_over(&prefix, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
             return dc_wrap(err, "adopt %s", b->name);
     }
     return 0;

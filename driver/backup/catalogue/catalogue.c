@@ -15,7 +15,7 @@
 #include "chain/backup_names.h"
 #include "chain/index.h"
 #include "chain/manifests_header.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "store/directory/directory.h"
 
 /* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
@@ -102,19 +102,19 @@ bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *ear
            dc_json_strings_contain(a->needs, earlier->name);
 }
 
-struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
-                                                 const struct dc_backup *backup)
+struct dc_store_prefix dc_catalogue_prefix(const struct dc_catalogue *c,
+                                           const struct dc_backup *backup)
 {
-    struct dc_store_directory directory = c->top;
-    const size_t len = strlen(directory.path);
+    struct dc_store_prefix prefix = c->top;
+    const size_t len = strlen(prefix.path);
 
-    (void)snprintf(directory.path + len, sizeof directory.path - len, "%s/", backup->name);
-    return directory;
+    (void)snprintf(prefix.path + len, sizeof prefix.path - len, "%s/", backup->name);
+    return prefix;
 }
 
 char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path)
 {
-    return dc_store_resolve_links(&DC_DIRECTORY_CALL(&c->top, STAT, path));
+    return dc_store_resolve_links(&DC_PREFIX_CALL(&c->top, STAT, path));
 }
 
 /* --- Listing --- */
@@ -152,12 +152,12 @@ static int record_object(void *arg, const struct dc_object *o, struct dc_err *er
     l->catalogue->is_in_backup |= !slash && identifies_backup(name);
     if (strchr(name, '/'))
         record_nested_backup(l->catalogue, path);
-    if (!dc_directory_is_plain_name(name) || (slash && !dc_directory_is_listed_name(directory)))
+    if (!dc_prefix_is_plain_name(name) || (slash && !dc_prefix_is_listed_name(directory)))
         return 0;
     if (++l->count > OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "%s: the backups at this URL contain more than %u objects",
-                       dc_directory_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
+                       dc_prefix_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
     if ((json_object_get(directories, directory) ||
          dc_json_put(directories, directory, json_object())) &&
         dc_json_put(json_object_get(directories, directory), name,
@@ -186,8 +186,7 @@ static int record_version(void *arg, const struct dc_object *v, struct dc_err *e
     if (l->is_below)
         return 0;
     l->is_below = true;
-    const int rc =
-        dc_directory_list_versions(&l->catalogue->top, v->name, record_version, l, err);
+    const int rc = dc_prefix_list_versions(&l->catalogue->top, v->name, record_version, l, err);
     l->is_below = false;
     return rc;
 }
@@ -250,7 +249,7 @@ static bool describe_directory(const char *directory, json_t *objects, struct dc
     return dc_chain_is_name(directory) && (is_owned || b.has_index || b.has_manifests);
 }
 
-int dc_catalogue_list(const struct dc_store_directory *top, const char *only,
+int dc_catalogue_list(const struct dc_store_prefix *top, const char *only,
                       struct dc_catalogue *ret, struct dc_err *err)
 {
     struct listing l = {.catalogue = ret};
@@ -265,9 +264,9 @@ int dc_catalogue_list(const struct dc_store_directory *top, const char *only,
                                  .directories = json_object(),
                                  .nested_backups = json_object()};
     if ((top->reads_oldest_version
-             ? dc_directory_list_versions(top, prefix, record_version, &l, err)
+             ? dc_prefix_list_versions(top, prefix, record_version, &l, err)
              : dc_store_run(
-                   &DC_DIRECTORY_CALL(top, LIST, prefix, .deep = true, .levels = LEVELS_MAX),
+                   &DC_PREFIX_CALL(top, LIST, prefix, .deep = true, .levels = LEVELS_MAX),
                    record_object, &l, err)) != 0)
         return -1;
     ret->backups = calloc(json_object_size(ret->directories) + 1, sizeof *ret->backups);

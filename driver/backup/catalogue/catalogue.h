@@ -16,8 +16,8 @@
 #include "age/keys.h"
 #include "base/text/json.h"
 #include "catalogue/drill_file.h"
-#include "push/ownership/directory_ownership.h"
-#include "push/store_directory.h"
+#include "push/ownership/prefix_ownership.h"
+#include "push/store_prefix.h"
 
 enum dc_backup_state {
     DC_BACKUP_UNREAD,
@@ -56,8 +56,8 @@ struct dc_backup {
     json_t *summary; /* Cached result of reading the manifests and indexes, or NULL. */
 
     /* --- Set when the ownership marker is read --- */
-    struct dc_directory_owner owner;
-    struct dc_directory_record record;
+    struct dc_prefix_owner owner;
+    struct dc_prefix_record record;
     /* A command has begun to delete it. For a push, this is set by dc_catalogue_read(). */
     bool is_being_deleted;
     json_t *volumes;  /* Array of volume names. NULL until the marker has been read. */
@@ -91,7 +91,7 @@ struct dc_backup {
 };
 
 struct dc_catalogue {
-    struct dc_store_directory top;
+    struct dc_store_prefix top;
     /* Map from directory name to its objects. "" is the URL's own directory. */
     json_t *directories;
     /* Map from subdirectories that contain nested backups to one example backup. */
@@ -115,7 +115,7 @@ struct dc_catalogue {
  * Lists the backups in the subdirectories of `top`. If `only` (borrowed) is not NULL, lists
  * just that one. Call dc_catalogue_done() even after a failure.
  */
-int dc_catalogue_list(const struct dc_store_directory *top, const char *only,
+int dc_catalogue_list(const struct dc_store_prefix *top, const char *only,
                       struct dc_catalogue *ret, struct dc_err *err);
 void dc_catalogue_done(struct dc_catalogue *c); /* Accepts a zeroed struct. */
 
@@ -130,8 +130,8 @@ void dc_catalogue_sort(struct dc_catalogue *c);
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name);
 /* Like dc_store_resolve_links(), for a path below the catalogue's URL. */
 char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path);
-struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
-                                                 const struct dc_backup *backup);
+struct dc_store_prefix dc_catalogue_prefix(const struct dc_catalogue *c,
+                                           const struct dc_backup *backup);
 
 /* Returns whether the backup has manifests or, if "decant push" created it, an index. */
 bool dc_backup_is_finished(const struct dc_backup *b);

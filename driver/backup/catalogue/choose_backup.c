@@ -83,8 +83,7 @@ static int verify_url_never_used(const struct dc_catalogue *c, const char *sched
             return dc_fail(err, DC_PRECONDITION, 0,
                            "the backups of %s are below the url; add /%s to it", schedule,
                            directory);
-    if (dc_directory_list_versions(&c->top, "", fail_if_backup_was_deleted, &schedule, err) ==
-        0)
+    if (dc_prefix_list_versions(&c->top, "", fail_if_backup_was_deleted, &schedule, err) == 0)
         return 0;
     /* DC_UNSUPPORTED only means that the store has no versioning. */
     if (err->kind != DC_UNSUPPORTED)

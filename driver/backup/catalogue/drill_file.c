@@ -26,7 +26,7 @@ void dc_drill_file_parse(const char *text, struct dc_drill_file *ret)
     dc_marker_get_value(text, "\ndamage ", ret->damage, sizeof ret->damage);
 }
 
-int dc_drill_file_write(const struct dc_store_directory *f, const struct dc_drill_file *v,
+int dc_drill_file_write(const struct dc_store_prefix *f, const struct dc_drill_file *v,
                         struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);

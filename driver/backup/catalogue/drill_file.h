@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /* Zeroed if the backup has never been tested. Times are Unix times, or 0 for never. */
 struct dc_drill_file {
@@ -26,5 +26,5 @@ struct dc_drill_file {
  * marks the backup as suspect.
  */
 void dc_drill_file_parse(const char *text, struct dc_drill_file *ret);
-int dc_drill_file_write(const struct dc_store_directory *f, const struct dc_drill_file *v,
+int dc_drill_file_write(const struct dc_store_prefix *f, const struct dc_drill_file *v,
                         struct dc_err *err);

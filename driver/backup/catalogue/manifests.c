@@ -17,7 +17,7 @@
 #define IMPORT_VERSION IMPORT_GROUP "v1alpha1\n"
 
 struct manifests_state {
-    struct dc_store_directory directory;
+    struct dc_store_prefix prefix;
     struct dc_backup *backup;
     char *text; /* Text of the first valid version. */
     struct dc_err flaw;
@@ -41,12 +41,12 @@ static int decrypt_and_verify(const struct manifests_state *o, struct dc_buf *st
         return dc_fail(err, DC_UNSUPPORTED, 0, DC_BACKUP_NEWER_TEXT);
     if (o->backup->encrypted) {
         dc_age_header_key_name(stored->data, o->backup->key);
-        if (!o->directory.key) {
+        if (!o->prefix.key) {
             (void)dc_age_fail_without_key(err);
             return -1;
         }
-        if (dc_age_open(o->directory.key, DC_AGE_TEXT, stored->data, stored->len, &plain,
-                        err) != 0)
+        if (dc_age_open(o->prefix.key, DC_AGE_TEXT, stored->data, stored->len, &plain, err) !=
+            0)
             return -1;
     }
     *ret = dc_buf_steal(o->backup->encrypted ? &plain : stored);
@@ -66,8 +66,8 @@ static int open_version(struct manifests_state *o, struct dc_object version, str
     dc_autobuf struct dc_buf stored = DC_BUF(DC_MIB);
     DC_AUTO(dc_secret_free) char *text = NULL;
 
-    if (dc_directory_load(&o->directory, dc_backup_manifests_name(o->backup), version.version,
-                          &stored, err) != 0)
+    if (dc_prefix_load(&o->prefix, dc_backup_manifests_name(o->backup), version.version,
+                       &stored, err) != 0)
         return -1;
     if (decrypt_and_verify(o, &stored, &text, err) != 0) {
         if (err->kind != DC_DENIED && err->kind != DC_CORRUPT && err->kind != DC_UNSUPPORTED)
@@ -104,7 +104,7 @@ static int open_candidate_versions(const struct dc_catalogue *c, struct manifest
     struct dc_object chosen = {0};
 
     if (c->top.reads_oldest_version && !c->manifests_version)
-        return dc_directory_list_versions(&o->directory, name, open_listed, o, err);
+        return dc_prefix_list_versions(&o->prefix, name, open_listed, o, err);
     if (c->manifests_version)
         (void)snprintf(chosen.version, sizeof chosen.version, "%s", c->manifests_version);
     return open_version(o, chosen, err);
@@ -120,9 +120,8 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
                                 char **ret, struct dc_err *flaw, struct dc_err *err)
 {
     DC_AUTO(free_manifests_state)
-    struct manifests_state o = {.directory = dc_catalogue_directory(c, backup),
-                                .backup = backup,
-                                .versions = DC_BUF(DC_KIB)};
+    struct manifests_state o = {
+        .prefix = dc_catalogue_prefix(c, backup), .backup = backup, .versions = DC_BUF(DC_KIB)};
 
     *ret = NULL;
     if (open_candidate_versions(c, &o, err) != 0)

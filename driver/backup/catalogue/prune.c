@@ -26,16 +26,16 @@ int dc_prune_each(struct dc_catalogue *c, const struct dc_prune_policy *k, dc_pr
 static int remove_backup(const struct dc_catalogue *c, const struct dc_backup *b,
                          struct dc_removed *ret, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     const struct dc_removal wanted = {.owner = b->owner.owner, .records_intent = true};
     const char *name;
     json_t *object;
 
     if (!b->is_pushed)
-        return dc_owner_remove(&directory, DC_BACKUP_OWNER, &wanted, ret, err);
+        return dc_owner_remove(&prefix, DC_BACKUP_OWNER, &wanted, ret, err);
     json_object_foreach (b->objects, name, object)
         if (dc_ends_with(name, DC_BACKUP_PUSH) && !ret->keep_reason[0] &&
-            dc_owner_remove(&directory, name, &wanted, ret, err) != 0)
+            dc_owner_remove(&prefix, name, &wanted, ret, err) != 0)
             return -1;
     return 0;
 }

@@ -130,14 +130,14 @@ static int tolerate_read_error(struct dc_catalogue *c, struct dc_backup *b, stru
 static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *object,
                      char **ret, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
 
     if (!json_object_get(b->objects, object))
         return 0;
     const char *known = json_string_value(json_object_get(b->cached_objects, object));
     if (known)
         return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (dc_directory_read(&directory, object, ret, err) != 0)
+    if (dc_prefix_read(&prefix, object, ret, err) != 0)
         return tolerate_read_error(c, b, err);
     if (dc_is_newer_format(*ret)) {
         free(dc_steal(*ret));
@@ -153,11 +153,10 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
 static int resolve_record(struct dc_catalogue *c, struct dc_backup *b, const char *index,
                           char *text, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
 
-    return dc_pending_resolve(&directory, index, text, err) == 0
-               ? 0
-               : tolerate_read_error(c, b, err);
+    return dc_pending_resolve(&prefix, index, text, err) == 0 ? 0
+                                                              : tolerate_read_error(c, b, err);
 }
 
 /* --- The ownership marker --- */
@@ -297,7 +296,7 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
     b->is_being_deleted &= b->pushes != NULL;
     json_array_foreach (b->volumes, i, item)
         if (!find_object(b, json_string_value(item), DC_BACKUP_PUSH, marker))
-            b->owner = (struct dc_directory_owner){0};
+            b->owner = (struct dc_prefix_owner){0};
     return 0;
 }
 
@@ -403,13 +402,13 @@ static void free_index_head(struct index_head *h)
     dc_chain_index_done(&h->index);
 }
 
-static int load_index_head(const struct dc_store_directory *f, const char *name, uint64_t size,
+static int load_index_head(const struct dc_store_prefix *f, const char *name, uint64_t size,
                            struct index_head *h, struct dc_err *err)
 {
     while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
            h->damage.kind == DC_OK) {
         h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
-        if (dc_directory_read_range(f, name, NULL, &h->range, err) != 0)
+        if (dc_prefix_read_range(f, name, NULL, &h->range, err) != 0)
             return -1;
     }
     if (h->damage.kind == DC_OK && (h->range.end == size || h->index.n_blocks == 0))
@@ -425,7 +424,7 @@ static int load_index_head(const struct dc_store_directory *f, const char *name,
 static int describe_linked_object(const struct dc_catalogue *c, const char *path, json_t **ret,
                                   struct dc_err *err)
 {
-    struct dc_store_call call = DC_DIRECTORY_CALL(&c->top, STAT, path);
+    struct dc_store_call call = DC_PREFIX_CALL(&c->top, STAT, path);
 
     if (call.store->type != &dc_store_directory)
         return 0;
@@ -512,7 +511,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     struct index_head h = {
         .range.take = parse_head,
         .parser = {.index = &h.index, .key = b->encrypted ? c->top.key : NULL}};
-    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     char name[NAME_SIZE], whole[NAME_SIZE];
     const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
 
@@ -525,8 +524,8 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
             (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
             return 0;
         record_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
-    } else if (load_index_head(&directory, name, (uint64_t)dc_json_int(listed, "size"), &h,
-                               err) != 0) {
+    } else if (load_index_head(&prefix, name, (uint64_t)dc_json_int(listed, "size"), &h, err) !=
+               0) {
         if (err->kind == DC_UNSUPPORTED) {
             b->is_archived = true;
             dc_err_clear(err);
@@ -660,7 +659,7 @@ int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
 int dc_catalogue_detect_compression(const struct dc_catalogue *c, const struct dc_backup *b,
                                     const char **ret, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     dc_autofree char *head = NULL;
     const json_t *volume;
     char name[NAME_SIZE];
@@ -669,7 +668,7 @@ int dc_catalogue_detect_compression(const struct dc_catalogue *c, const struct d
     *ret = "zstd";
     json_array_foreach (b->record.time_s > 0 ? NULL : b->volumes, i, volume) {
         if (!head && find_object(b, json_string_value(volume), DC_CHAIN_CHANGES, name) &&
-            dc_directory_read(&directory, name, &head, err) != 0)
+            dc_prefix_read(&prefix, name, &head, err) != 0)
             return -1;
         if (head ? head[0] == GZIP_MAGIC
                  : find_object(b, json_string_value(volume), ".gz", name) != NULL)

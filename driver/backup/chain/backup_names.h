@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * chain/backup_names.h - the metadata objects in a backup's directory, in the order they are
+ * chain/backup_names.h - the metadata objects in a backup's prefix, in the order they are
  * written.
  *
  *   .decant-owner        the ownership marker: who may write and delete which objects

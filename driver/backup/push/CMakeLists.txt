@@ -2,10 +2,10 @@
 decant_library(push CONVERSION
     SOURCES bucket.c bucket_push.c chain_steps.c disk_file.c encrypted_stream.c missing_data.c object.c
         part_reader.c part_size.c pending_record.c piece_queue.c read_back.c replacement.c resumable_upload.c
-        sandboxed_push.c send_parts.c store_directory.c table_recorder.c table_upload.c write_and_verify.c
+        sandboxed_push.c send_parts.c store_prefix.c table_recorder.c table_upload.c write_and_verify.c
         incremental/base_backup.c incremental/block_checksum.c incremental/block_layout.c
         incremental/changed_blocks.c
-        ownership/directory_ownership.c ownership/object_lock.c ownership/owned_versions.c
-        ownership/owner_marker.c ownership/standalone.c
+        ownership/object_lock.c ownership/owned_versions.c ownership/owner_marker.c ownership/prefix_ownership.c
+        ownership/standalone.c
         registry/registry.c registry/registry_call.c
     LINK decant_net decant_registry decant_store decant_chain decant_sandbox)

@@ -49,9 +49,9 @@ static int check_object(struct dc_bucket_push *p, enum dc_read_back_mode mode,
                                       .progress = on_read_back_progress,
                                       .arg = p};
 
-    if (dc_lock_version(&p->directory, p->to.name, p->object.version, err) != 0)
+    if (dc_lock_version(&p->prefix, p->to.name, p->object.version, err) != 0)
         return -1;
-    return dc_read_back(&p->directory, &what, err);
+    return dc_read_back(&p->prefix, &what, err);
 }
 
 /*
@@ -66,7 +66,7 @@ static int check_unpublished_file(struct dc_bucket_push *p, bool *ret_checked,
 
     if (p->blocks || p->spec->read_back != DC_READ_BACK_ALL ||
         p->store->type != &dc_store_directory ||
-        dc_read_back_upload(&p->directory, &what, &p->to.upload, ret_checked, err) == 0)
+        dc_read_back_upload(&p->prefix, &what, &p->to.upload, ret_checked, err) == 0)
         return 0;
     p->to.cannot_resume |= err->kind != DC_CANCELLED;
     return -1;
@@ -80,8 +80,8 @@ static int choose_part_size(struct dc_bucket_push *p, struct dc_err *err)
     /* Encryption adds a header, and a tag to each chunk. */
     const uint64_t added = p->spec->to.key ? plain / 1024 + DC_MIB : 0;
 
-    return dc_choose_part_size(&p->directory, p->to.name, plain + added,
-                               &p->to.upload.part_bytes, err);
+    return dc_choose_part_size(&p->prefix, p->to.name, plain + added, &p->to.upload.part_bytes,
+                               err);
 }
 
 static int process_parts(struct dc_bucket_push *p, struct dc_err *err)
@@ -113,7 +113,7 @@ static int use_existing_key(struct dc_bucket_push *p, struct dc_err *err)
     struct object_head head = {
         .range = {.end = DC_MIN(p->object.size, sizeof head.bytes), .take = copy_head}};
 
-    if (dc_directory_read_range(&p->directory, p->to.name, NULL, &head.range, err) != 0)
+    if (dc_prefix_read_range(&p->prefix, p->to.name, NULL, &head.range, err) != 0)
         return -1;
     return dc_encrypted_stream_copy_header(&p->sealed, &p->keys, head.bytes,
                                            (size_t)head.range.at, err);
@@ -129,7 +129,7 @@ static void find_existing_object(struct dc_bucket_push *p)
     struct dc_err ignored = {0};
 
     if (p->existing == DC_MAY_KEEP_OBJECT && p->blocks && !p->to.upload.id &&
-        dc_directory_stat_object(&p->directory, p->to.name, &p->object, &ignored) == 0 &&
+        dc_prefix_stat_object(&p->prefix, p->to.name, &p->object, &ignored) == 0 &&
         p->object.size > 0 && p->object.modified_ms >= p->old.index.modified_ms &&
         (!p->spec->to.key || use_existing_key(p, &ignored) == 0))
         p->existing = DC_COMPARES_OBJECT;
@@ -230,13 +230,13 @@ static int open_push(struct dc_bucket_push *p, struct dc_err *err)
     if (dc_store_open(&access, &p->store, err) != 0 ||
         dc_store_check_writable(p->store, err) != 0)
         return -1;
-    p->directory = dc_store_get_directory(p->store);
-    p->to = (struct dc_resumable_upload){.directory = &p->directory, .name = p->store->name};
+    p->prefix = dc_store_get_prefix(p->store);
+    p->to = (struct dc_resumable_upload){.prefix = &p->prefix, .name = p->store->name};
     const struct dc_tree_opener opener = {.spill_dir = s->spill_dir, .remote = s->remote};
     if (dc_disk_file_open(s->path, &opener, s->format, s->content, &watch, &p->file, err) !=
             0 ||
         dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
-        dc_lock_begin(&p->directory, &s->lock, err) != 0)
+        dc_lock_begin(&p->prefix, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tree;

@@ -39,7 +39,7 @@ bool dc_push_has_stream_digest(const struct dc_bucket_push *p)
  * Refuses to overwrite a complete backup, whether the push comes from a user, another export,
  * or the agent of an abandoned export.
  */
-static int refuse_overwriting_backup(const struct dc_store_directory *f, const char *name,
+static int refuse_overwriting_backup(const struct dc_store_prefix *f, const char *name,
                                      struct dc_err *err)
 {
     const int len = (int)dc_chain_volume_length(name);
@@ -50,30 +50,30 @@ static int refuse_overwriting_backup(const struct dc_store_directory *f, const c
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if (len == 0)
         return 0;
-    if (dc_directory_has_object(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
+    if (dc_prefix_has_object(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
         (!is_complete &&
-         dc_directory_has_object(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
-        (is_complete && dc_directory_has_object(f, index, &is_complete, err) != 0))
+         dc_prefix_has_object(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
+        (is_complete && dc_prefix_has_object(f, index, &is_complete, err) != 0))
         return -1;
     if (!is_complete)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s: this location already contains a complete backup of this volume, which "
                    "is never overwritten; use another url",
-                   dc_directory_object_path(f, name));
+                   dc_prefix_object_path(f, name));
 }
 
 int dc_push_check_target(const struct dc_bucket_push *p, struct dc_err *err)
 {
     bool has_index;
 
-    if (refuse_overwriting_backup(&p->directory, p->to.name, err) != 0)
+    if (refuse_overwriting_backup(&p->prefix, p->to.name, err) != 0)
         return -1;
     if (!p->spec->is_standalone)
         return 0;
-    if (dc_standalone_check_target(&p->directory, &has_index, err) != 0)
+    if (dc_standalone_check_target(&p->prefix, &has_index, err) != 0)
         return -1;
-    if (p->blocks && dc_replacement_check_index(&p->directory, &p->old, has_index, err) != 0)
+    if (p->blocks && dc_replacement_check_index(&p->prefix, &p->old, has_index, err) != 0)
         return -1;
     return dc_push_marker_check(&p->marker, err);
 }

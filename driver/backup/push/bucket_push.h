@@ -17,7 +17,7 @@
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/resumable_upload.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /* The default for `memory_bytes`. */
 #define DC_PUSH_MEMORY (64 * DC_MIB)
@@ -25,7 +25,7 @@
 struct dc_bucket_push {
     const struct dc_push_spec *spec;
     struct dc_store *store;
-    struct dc_store_directory directory;
+    struct dc_store_prefix prefix;
     char *blocks; /* For a chain, the name of the object that stores the blocks. */
     struct dc_disk_file file;
     struct dc_chain_index index;

@@ -19,14 +19,14 @@
  */
 static int lock_earlier_objects(struct dc_bucket_push *p, struct dc_err *err)
 {
-    if (dc_lock_chain(&p->directory, &p->index, err) == 0)
+    if (dc_lock_chain(&p->prefix, &p->index, err) == 0)
         return 0;
     if (err->kind != DC_EXISTS || p->index.n_objects == 0)
         return -1;
     p->new_chain = *err;
     dc_err_clear(err);
     dc_chain_index_done(&p->index);
-    return dc_lock_chain(&p->directory, &p->index, err);
+    return dc_lock_chain(&p->prefix, &p->index, err);
 }
 
 static void on_base_verified(void *arg, uint64_t bytes)
@@ -41,13 +41,13 @@ static void on_base_verified(void *arg, uint64_t bytes)
 static int find_base_index(const struct dc_bucket_push *p, struct dc_object *ret,
                            struct dc_err *err)
 {
-    struct dc_store_directory base = p->directory;
+    struct dc_store_prefix base = p->prefix;
     bool exists;
 
     if (!p->spec->is_standalone || !p->base || !dc_chain_is_name(p->base))
         return 0;
     (void)snprintf(base.path, sizeof base.path, "../%s/", p->base);
-    return dc_directory_find_object(&base, p->store->name, ret, &exists, err);
+    return dc_prefix_find_object(&base, p->store->name, ret, &exists, err);
 }
 
 /*
@@ -81,11 +81,11 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "incremental backups must be compressed with zstd or gzip");
     p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
-    p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
-                                         &p->new_chain);
+    p->base =
+        dc_standalone_resolve_base(&p->prefix, s->changes_since, p->base_buffer, &p->new_chain);
     if (find_base_index(p, &p->base_index, err) != 0)
         return -1;
-    if (p->base && dc_base_index_read(&p->directory, p->base, &p->index, &p->versions,
+    if (p->base && dc_base_index_read(&p->prefix, p->base, &p->index, &p->versions,
                                       &p->new_chain, err) != 0)
         return -1;
     if (lock_earlier_objects(p, err) != 0)
@@ -93,10 +93,9 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
                    p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending,
                    s->to.key ? DC_AGE_ENDING : "");
-    if (s->is_standalone && dc_replaced_backup_find(&p->directory, &p->old, err) != 0)
+    if (s->is_standalone && dc_replaced_backup_find(&p->prefix, &p->old, err) != 0)
         return -1;
-    p->to.name = p->blocks =
-        dc_replacement_name_data(&p->directory, &p->old, whole_ending, err);
+    p->to.name = p->blocks = dc_replacement_name_data(&p->prefix, &p->old, whole_ending, err);
     if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0 ||
         dc_table_recorder_init(&p->table, &p->file.disk.disk, s->disk_kind,
                                s->format == DC_EXPORT_GZIP, s->spill_dir, err) != 0)
@@ -109,7 +108,7 @@ int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err)
 {
     if (!p->spec->is_standalone)
         return 0;
-    p->marker = (struct dc_push_marker){.directory = &p->directory,
+    p->marker = (struct dc_push_marker){.prefix = &p->prefix,
                                         .old = &p->old,
                                         .data = p->blocks,
                                         .since = p->index.n_objects > 1 ? p->base : NULL,
@@ -140,7 +139,7 @@ static int write_table(struct dc_bucket_push *p, const struct dc_buf *index, boo
     struct dc_written_object w = {.name = name, .reads_back = reads_back};
 
     p->result.record = p->table.record;
-    return name ? dc_put_table(&p->directory, &p->table, index, &w, err) : -1;
+    return name ? dc_put_table(&p->prefix, &p->table, index, &w, err) : -1;
 }
 
 /* The objects that describe the new index. */
@@ -159,7 +158,7 @@ static void free_records(struct index_records *r)
 static int write_etags(const struct dc_bucket_push *p, const struct index_records *r,
                        struct dc_err *err)
 {
-    return dc_put_text(&p->directory, &r->etags,
+    return dc_put_text(&p->prefix, &r->etags,
                        &(struct dc_written_object){.name = r->etags_name}, err);
 }
 
@@ -169,13 +168,13 @@ static int prepare_records(struct dc_bucket_push *p, const struct dc_buf *index,
 {
     r->etags_name = dc_chain_replace_extension(p->store->name, DC_BACKUP_ETAGS, err);
     if (!r->etags_name || dc_pending_identify(index, r->index_id, err) != 0 ||
-        dc_build_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, &r->etags,
+        dc_build_etag_list(&p->prefix, &p->index, &p->versions, p->object.etag, &r->etags,
                            err) != 0)
         return -1;
     if (!p->old.exists)
         return write_etags(p, r, err);
-    if (p->old.etags && dc_pending_write(&p->directory, r->etags_name, p->old.etags,
-                                         r->index_id, r->etags.data, err) != 0)
+    if (p->old.etags && dc_pending_write(&p->prefix, r->etags_name, p->old.etags, r->index_id,
+                                         r->etags.data, err) != 0)
         return -1;
     return dc_push_marker_prepare(&p->marker, r->index_id, err);
 }
@@ -190,9 +189,9 @@ static int remove_leftovers(const struct dc_bucket_push *p, const struct index_r
         return 0;
     if ((p->old.exists &&
          (dc_push_marker_settle(&p->marker, err) != 0 || write_etags(p, r, err) != 0 ||
-          dc_standalone_find_late_dependant(&p->directory, &is_needed, err) != 0)) ||
-        (!is_needed && dc_replacement_remove_unused(&p->directory, p->marker.text.data,
-                                                    p->blocks, r->index_id, err) != 0))
+          dc_standalone_find_late_dependant(&p->prefix, &is_needed, err) != 0)) ||
+        (!is_needed && dc_replacement_remove_unused(&p->prefix, p->marker.text.data, p->blocks,
+                                                    r->index_id, err) != 0))
         return dc_wrap(err, "the new backup is complete, but the old objects remain");
     return 0;
 }
@@ -214,8 +213,7 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
         write_index(p, &text, err) != 0 || write_table(p, &text, w.reads_back, err) != 0 ||
         prepare_records(p, &text, &records, err) != 0 || check_base_index(p, err) != 0 ||
         dc_push_marker_check(&p->marker, err) != 0 ||
-        dc_put_text(&p->directory, &text, &w, err) != 0 ||
-        remove_leftovers(p, &records, err) != 0)
+        dc_put_text(&p->prefix, &text, &w, err) != 0 || remove_leftovers(p, &records, err) != 0)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;

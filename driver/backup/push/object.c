@@ -10,14 +10,14 @@
 #include "age/header.h"
 #include "base/num.h"
 #include "push/ownership/object_lock.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "push/write_and_verify.h"
 
 /*
  * Copies data to *ret, encrypting it if there is a key. The caller frees *ret, even after a
  * failure.
  */
-static int encrypt_if_keyed(const struct dc_store_directory *f, const void *data, size_t len,
+static int encrypt_if_keyed(const struct dc_store_prefix *f, const void *data, size_t len,
                             struct dc_buf *ret, struct dc_err *err)
 {
     if (f->key)
@@ -27,7 +27,7 @@ static int encrypt_if_keyed(const struct dc_store_directory *f, const void *data
 }
 
 /* Compares plaintexts, because each attempt encrypts the same text to different bytes. */
-static int compare_text(const struct dc_store_directory *f, const struct dc_buf *stored,
+static int compare_text(const struct dc_store_prefix *f, const struct dc_buf *stored,
                         const void *data, size_t len, struct dc_err *err)
 {
     dc_autobuf struct dc_buf plain = {0};
@@ -43,13 +43,13 @@ static int compare_text(const struct dc_store_directory *f, const struct dc_buf 
     return dc_fail(
         err, DC_EXISTS, 0,
         "%s already exists with different content, and is not replaced; use another url",
-        dc_directory_object_path(f, f->store->name));
+        dc_prefix_object_path(f, f->store->name));
 }
 
 int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
                  char ret_digest[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct dc_store_directory f = dc_store_get_directory(o->store);
+    struct dc_store_prefix f = dc_store_get_prefix(o->store);
     struct dc_written_object w = {.name = o->store->name, .reads_back = true};
     dc_autobuf struct dc_buf sent = {0};
 
@@ -65,7 +65,7 @@ int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
  * Writes the object unless it exists. A conditional write closes the race after the existence
  * check, if the store supports it.
  */
-static int put_new_text(const struct dc_store_directory *f, const void *data, size_t len,
+static int put_new_text(const struct dc_store_prefix *f, const void *data, size_t len,
                         struct dc_written_object *w, struct dc_err *err)
 {
     dc_autobuf struct dc_buf is = DC_BUF(DC_MIB), sent = {0};
@@ -76,7 +76,7 @@ static int put_new_text(const struct dc_store_directory *f, const void *data, si
      * Use GET, because some stores report their region only in the error body, which HEAD
      * lacks.
      */
-    const bool has = dc_directory_load(f, w->name, w->version, &is, err) == 0;
+    const bool has = dc_prefix_load(f, w->name, w->version, &is, err) == 0;
     if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
         return -1;
     dc_err_clear(err);
@@ -85,7 +85,7 @@ static int put_new_text(const struct dc_store_directory *f, const void *data, si
         return -1;
     if (created == DC_PUT_UNSUPPORTED)
         return dc_put_text(f, &sent, w, err);
-    if ((!has && dc_directory_load(f, w->name, w->version, &is, err) != 0) ||
+    if ((!has && dc_prefix_load(f, w->name, w->version, &is, err) != 0) ||
         compare_text(f, &is, data, len, err) != 0 ||
         dc_sha256_hex(is.data, is.len, hex, err) != 0)
         return -1;
@@ -93,13 +93,13 @@ static int put_new_text(const struct dc_store_directory *f, const void *data, si
     return 0;
 }
 
-static int fail_older_version_differs(const struct dc_store_directory *f, struct dc_err *err)
+static int fail_older_version_differs(const struct dc_store_prefix *f, struct dc_err *err)
 {
     dc_err_clear(err);
     return dc_fail(err, DC_EXISTS, 0,
                    "%s has an earlier version with different content, which a recovery would "
                    "use instead; use another url",
-                   dc_directory_object_path(f, f->store->name));
+                   dc_prefix_object_path(f, f->store->name));
 }
 
 struct etag_search {
@@ -121,16 +121,16 @@ static int compare_etag(void *arg, const struct dc_object *v, struct dc_err *err
  * Locks the oldest version, which is the one that a recovery reads. It differs from the current
  * one if a write was repeated.
  */
-static int lock_oldest(const struct dc_store_directory *f, const struct dc_written_object *w,
+static int lock_oldest(const struct dc_store_prefix *f, const struct dc_written_object *w,
                        struct dc_err *err)
 {
     struct dc_object oldest;
     struct etag_search s = {.version = w->version, .etag = oldest.etag};
 
-    if (dc_directory_find_oldest(f, w->name, &oldest, err) != 0)
+    if (dc_prefix_find_oldest(f, w->name, &oldest, err) != 0)
         return -1;
     s.has_it = strcmp(oldest.version, w->version) == 0;
-    if (!s.has_it && dc_directory_list_versions(f, w->name, compare_etag, &s, err) != 0)
+    if (!s.has_it && dc_prefix_list_versions(f, w->name, compare_etag, &s, err) != 0)
         return -1;
     return s.has_it ? dc_lock_version(f, w->name, oldest.version, err)
                     : fail_older_version_differs(f, err);
@@ -139,7 +139,7 @@ static int lock_oldest(const struct dc_store_directory *f, const struct dc_writt
 int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t len,
                      char ret_digest[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct dc_store_directory f = dc_store_get_directory(o->store);
+    struct dc_store_prefix f = dc_store_get_prefix(o->store);
     struct dc_written_object w = {.name = o->store->name, .reads_back = true};
 
     if (dc_lock_begin(&f, &o->lock, err) != 0)
@@ -158,18 +158,17 @@ int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t le
 
 int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_err *err)
 {
-    const struct dc_store_directory f = dc_store_get_directory(o->store);
+    const struct dc_store_prefix f = dc_store_get_prefix(o->store);
 
-    return dc_directory_load(&f, o->store->name, NULL, ret, err);
+    return dc_prefix_load(&f, o->store->name, NULL, ret, err);
 }
 
 /* --- Directories --- */
 
-int dc_push_reserve_directory(const struct dc_push_object *o,
-                              const struct dc_reservation *wanted,
-                              struct dc_directory_owner *ret, struct dc_err *err)
+int dc_push_reserve_prefix(const struct dc_push_object *o, const struct dc_reservation *wanted,
+                           struct dc_prefix_owner *ret, struct dc_err *err)
 {
-    const struct dc_store_directory f = dc_store_get_directory(o->store);
+    const struct dc_store_prefix f = dc_store_get_prefix(o->store);
     struct dc_reservation as = *wanted;
 
     as.is_locked = o->lock.until_s > 0;
@@ -180,7 +179,7 @@ int dc_push_reserve_directory(const struct dc_push_object *o,
 
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err)
 {
-    struct dc_store_directory f = dc_store_get_directory(o->store);
+    struct dc_store_prefix f = dc_store_get_prefix(o->store);
 
     return dc_lock_begin(&f, &o->lock, err) == 0 ? dc_owner_lock(&f, o->store->name, owner, err)
                                                  : -1;

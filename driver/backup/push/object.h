@@ -4,7 +4,7 @@
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/err.h"
-#include "push/ownership/directory_ownership.h"
+#include "push/ownership/prefix_ownership.h"
 #include "store/object.h"
 #include "store/store.h"
 
@@ -32,9 +32,8 @@ int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_e
 
 /*
  * For these functions, the object is the directory's ownership marker. See
- * push/ownership/directory_ownership.h.
+ * push/ownership/prefix_ownership.h.
  */
-int dc_push_reserve_directory(const struct dc_push_object *o,
-                              const struct dc_reservation *wanted,
-                              struct dc_directory_owner *ret, struct dc_err *err);
+int dc_push_reserve_prefix(const struct dc_push_object *o, const struct dc_reservation *wanted,
+                           struct dc_prefix_owner *ret, struct dc_err *err);
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err);

@@ -30,22 +30,21 @@ static int send_probe(struct dc_resumable_upload *u, struct dc_err *err)
 {
     if (dc_resumable_upload_begin(u, err) != 0)
         return -1;
-    return dc_store_run(
-        &DC_DIRECTORY_CALL(u->directory, PART, u->name, .upload = &u->upload,
-                           .part = DC_PARTS_EVERYWHERE + 1,
-                           .body = {.data = "x", .len = 1, .sha256 = SHA256_OF_X}),
-        NULL, NULL, err);
+    return dc_store_run(&DC_PREFIX_CALL(u->prefix, PART, u->name, .upload = &u->upload,
+                                        .part = DC_PARTS_EVERYWHERE + 1,
+                                        .body = {.data = "x", .len = 1, .sha256 = SHA256_OF_X}),
+                        NULL, NULL, err);
 }
 
 /*
  * Sets *ret if the store refuses part 1001. Credentials that are limited to the object's name
  * cannot find that out.
  */
-static int has_few_parts(const struct dc_store_directory *f, const char *name, bool *ret,
+static int has_few_parts(const struct dc_store_prefix *f, const char *name, bool *ret,
                          struct dc_err *err)
 {
     dc_autofree char *probe = dc_asprintf("%s" PROBE_ENDING, name);
-    struct dc_resumable_upload u = {.directory = f, .name = probe};
+    struct dc_resumable_upload u = {.prefix = f, .name = probe};
     const bool wanted_md5 = f->store->wants_md5;
 
     if (!probe)
@@ -66,8 +65,8 @@ static int has_few_parts(const struct dc_store_directory *f, const char *name, b
     return 0;
 }
 
-int dc_choose_part_size(const struct dc_store_directory *f, const char *name,
-                        uint64_t max_bytes, uint64_t *ret, struct dc_err *err)
+int dc_choose_part_size(const struct dc_store_prefix *f, const char *name, uint64_t max_bytes,
+                        uint64_t *ret, struct dc_err *err)
 {
     const bool is_directory = f->store->type == &dc_store_directory;
     const uint64_t usual = get_part_size(max_bytes, is_directory ? DC_PARTS_MAX : PARTS_USUAL);

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /* Some stores, such as Scaleway, allow only this many parts. */
 #define DC_PARTS_EVERYWHERE 1000u
@@ -14,5 +14,5 @@
  * that may take more than DC_PARTS_EVERYWHERE parts, tests the store with an upload that is
  * aborted. The result is the same each time, so that a push can resume.
  */
-int dc_choose_part_size(const struct dc_store_directory *f, const char *name,
-                        uint64_t max_bytes, uint64_t *ret, struct dc_err *err);
+int dc_choose_part_size(const struct dc_store_prefix *f, const char *name, uint64_t max_bytes,
+                        uint64_t *ret, struct dc_err *err);

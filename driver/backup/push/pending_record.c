@@ -16,13 +16,13 @@ int dc_pending_identify(const struct dc_buf *index, char ret[DC_SHA256_HEX], str
     return dc_sha256_hex(index->data, DC_MIN(index->len, (size_t)DC_MIB), ret, err);
 }
 
-int dc_pending_read_id(const struct dc_store_directory *f, const char *name,
+int dc_pending_read_id(const struct dc_store_prefix *f, const char *name,
                        char ret[DC_SHA256_HEX], struct dc_err *err)
 {
     dc_autobuf struct dc_buf head = DC_BUF(DC_MIB);
 
     ret[0] = '\0';
-    if (dc_directory_load(f, name, NULL, &head, err) == 0)
+    if (dc_prefix_load(f, name, NULL, &head, err) == 0)
         return dc_pending_identify(&head, ret, err);
     if (err->kind != DC_NOT_FOUND)
         return -1;
@@ -30,7 +30,7 @@ int dc_pending_read_id(const struct dc_store_directory *f, const char *name,
     return 0;
 }
 
-int dc_pending_write(const struct dc_store_directory *f, const char *name, const char *current,
+int dc_pending_write(const struct dc_store_prefix *f, const char *name, const char *current,
                      const char *id, const char *next, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
@@ -41,7 +41,7 @@ int dc_pending_write(const struct dc_store_directory *f, const char *name, const
     return dc_put_text(f, &text, &(struct dc_written_object){.name = name}, err);
 }
 
-int dc_pending_resolve(const struct dc_store_directory *f, const char *index, char *text,
+int dc_pending_resolve(const struct dc_store_prefix *f, const char *index, char *text,
                        struct dc_err *err)
 {
     char *line = text ? strstr(text, "\n" NEXT) : NULL;

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "base/crypto/digest.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 #define DC_PENDING_UNKNOWN "-"
 
@@ -20,15 +20,15 @@
 int dc_pending_identify(const struct dc_buf *index, char ret[DC_SHA256_HEX],
                         struct dc_err *err);
 /* Gets the ID of the stored index `name`, or "" if it is missing. */
-int dc_pending_read_id(const struct dc_store_directory *f, const char *name,
+int dc_pending_read_id(const struct dc_store_prefix *f, const char *name,
                        char ret[DC_SHA256_HEX], struct dc_err *err);
 
 /* Writes the object `name` with both texts. */
-int dc_pending_write(const struct dc_store_directory *f, const char *name, const char *current,
+int dc_pending_write(const struct dc_store_prefix *f, const char *name, const char *current,
                      const char *id, const char *next, struct dc_err *err);
 /*
  * Shortens `text`, which may be NULL, to the version that describes the stored index. Reads the
  * index only if that is in doubt.
  */
-int dc_pending_resolve(const struct dc_store_directory *f, const char *index, char *text,
+int dc_pending_resolve(const struct dc_store_prefix *f, const char *index, char *text,
                        struct dc_err *err);

@@ -10,7 +10,7 @@
 #include "decant/cleanup.h"
 
 struct read_back_state {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     const struct dc_read_back *what;
     uint64_t size;      /* The size of the whole object. */
     unsigned next, end; /* The parts that no lane has started yet. */
@@ -42,20 +42,19 @@ static int hash_data(struct dc_call_range *range, const void *data, size_t len,
 }
 
 /* Credentials need not allow reading a specific version, unless there is a lock. */
-static const char *get_version(const struct dc_store_directory *f,
-                               const struct dc_read_back *what)
+static const char *get_version(const struct dc_store_prefix *f, const struct dc_read_back *what)
 {
     return f->lock.until_s > 0 ? what->version : NULL;
 }
 
 static void request_range(struct read_connection *l)
 {
-    const struct dc_store_directory *f = l->reading->directory;
+    const struct dc_store_prefix *f = l->reading->prefix;
     const struct dc_read_back *what = l->reading->what;
 
-    l->range.end = DC_MIN(l->range.at + DC_DIRECTORY_READ_BYTES, l->part_at + l->part->bytes);
-    l->call = DC_DIRECTORY_CALL(f, READ, what->name, .version = get_version(f, what),
-                                .range = &l->range);
+    l->range.end = DC_MIN(l->range.at + DC_PREFIX_READ_BYTES, l->part_at + l->part->bytes);
+    l->call = DC_PREFIX_CALL(f, READ, what->name, .version = get_version(f, what),
+                             .range = &l->range);
     dc_store_start(&l->call);
 }
 
@@ -116,17 +115,17 @@ static int run_connections(struct read_back_state *r, struct read_connection *la
             r->what->progress(r->what->arg, r->bytes_read);
         if (!is_busy)
             return 0;
-        if (dc_store_step(r->directory->store, !has_finished_call, err) != 0)
+        if (dc_store_step(r->prefix->store, !has_finished_call, err) != 0)
             return -1;
     }
 }
 
-static int read_parts(const struct dc_store_directory *f, const struct dc_read_back *what,
+static int read_parts(const struct dc_store_prefix *f, const struct dc_read_back *what,
                       unsigned first, unsigned end, struct dc_err *err)
 {
     const unsigned n = DC_MAX(what->connections, 1u);
     dc_autofree struct read_connection *lanes = calloc(n, sizeof *lanes);
-    struct read_back_state r = {.directory = f, .what = what, .next = first, .end = end};
+    struct read_back_state r = {.prefix = f, .what = what, .next = first, .end = end};
 
     if (!lanes)
         return dc_fail(err, DC_NO_MEMORY, 0, "connections");
@@ -143,10 +142,10 @@ static int read_parts(const struct dc_store_directory *f, const struct dc_read_b
 }
 
 /* Sets *ret if the store reports the checksum that results from those of the parts. */
-static int check_stored_checksum(const struct dc_store_directory *f,
+static int check_stored_checksum(const struct dc_store_prefix *f,
                                  const struct dc_read_back *what, bool *ret, struct dc_err *err)
 {
-    struct dc_store_call c = DC_DIRECTORY_CALL(
+    struct dc_store_call c = DC_PREFIX_CALL(
         f, STAT, what->name, .version = get_version(f, what), .wants_checksum = true);
 
     *ret = dc_store_run(&c, NULL, NULL, err) == 0 &&
@@ -166,7 +165,7 @@ static unsigned choose_sample(const struct dc_multipart *sent)
     return mixed % sent->n;
 }
 
-int dc_read_back(const struct dc_store_directory *f, const struct dc_read_back *what,
+int dc_read_back(const struct dc_store_prefix *f, const struct dc_read_back *what,
                  struct dc_err *err)
 {
     bool is_confirmed = false;
@@ -203,13 +202,13 @@ static int list_parts(struct dc_store_call *c, const struct dc_read_back *what,
     return err->kind == DC_OK ? 0 : -1;
 }
 
-int dc_read_back_upload(const struct dc_store_directory *f, const struct dc_read_back *what,
+int dc_read_back_upload(const struct dc_store_prefix *f, const struct dc_read_back *what,
                         const struct dc_multipart *upload, bool *ret_all, struct dc_err *err)
 {
     DC_AUTO(dc_multipart_done)
     struct dc_multipart stored = {.id = strdup(upload->id), .part_bytes = upload->part_bytes};
     DC_AUTO(dc_store_end)
-    struct dc_store_call c = DC_DIRECTORY_CALL(f, LIST_PARTS, what->name, .upload = &stored);
+    struct dc_store_call c = DC_PREFIX_CALL(f, LIST_PARTS, what->name, .upload = &stored);
     const unsigned n = what->sent->n;
 
     if (!stored.id)

@@ -22,7 +22,7 @@
 /* --- The old backup --- */
 
 /* Records `reference` if it is a data object of this volume in this directory. */
-static void record_data(const struct dc_store_directory *f, const char *reference,
+static void record_data(const struct dc_store_prefix *f, const char *reference,
                         struct dc_replaced_backup *old)
 {
     const size_t len = dc_chain_volume_length(reference);
@@ -33,15 +33,15 @@ static void record_data(const struct dc_store_directory *f, const char *referenc
 }
 
 /* A damaged index, or one that is encrypted with another key, reveals nothing. */
-static int find_data_in_index(const struct dc_store_directory *f,
-                              struct dc_replaced_backup *old, struct dc_err *err)
+static int find_data_in_index(const struct dc_store_prefix *f, struct dc_replaced_backup *old,
+                              struct dc_err *err)
 {
     dc_autobuf struct dc_buf head = DC_BUF(DC_MIB);
     DC_AUTO(dc_chain_index_done) struct dc_chain_index index = {0};
     DC_AUTO(dc_chain_parser_done) struct dc_chain_parser parser = {.index = &index};
     struct dc_err flaw = {0};
 
-    if (dc_directory_load(f, f->store->name, NULL, &head, err) != 0)
+    if (dc_prefix_load(f, f->store->name, NULL, &head, err) != 0)
         return -1;
     parser.key = dc_starts_with(head.data, "decant-chain ") ? NULL : f->key;
     if (dc_chain_parse(&parser, head.data, head.len, &flaw) == 0 && head.len < DC_MIB)
@@ -53,8 +53,7 @@ static int find_data_in_index(const struct dc_store_directory *f,
     return 0;
 }
 
-static void find_data_in_etags(const struct dc_store_directory *f,
-                               struct dc_replaced_backup *old)
+static void find_data_in_etags(const struct dc_store_prefix *f, struct dc_replaced_backup *old)
 {
     char reference[sizeof old->data];
 
@@ -65,11 +64,11 @@ static void find_data_in_etags(const struct dc_store_directory *f,
     }
 }
 
-int dc_replaced_backup_find(const struct dc_store_directory *f, struct dc_replaced_backup *ret,
+int dc_replaced_backup_find(const struct dc_store_prefix *f, struct dc_replaced_backup *ret,
                             struct dc_err *err)
 {
     *ret = (struct dc_replaced_backup){0};
-    if (dc_directory_find_object(f, f->store->name, &ret->index, &ret->exists, err) != 0)
+    if (dc_prefix_find_object(f, f->store->name, &ret->index, &ret->exists, err) != 0)
         return -1;
     if (!ret->exists)
         return 0;
@@ -89,12 +88,11 @@ void dc_replaced_backup_done(struct dc_replaced_backup *old)
 /* --- The new backup --- */
 
 /* If the old backup's data object is unknown, any existing object could be it. */
-static int check_unused(const struct dc_store_directory *f, const char *name,
-                        struct dc_err *err)
+static int check_unused(const struct dc_store_prefix *f, const char *name, struct dc_err *err)
 {
     bool exists;
 
-    if (dc_directory_has_object(f, name, &exists, err) != 0)
+    if (dc_prefix_has_object(f, name, &exists, err) != 0)
         return -1;
     if (!exists)
         return 0;
@@ -102,10 +100,10 @@ static int check_unused(const struct dc_store_directory *f, const char *name,
         err, DC_EXISTS, 0,
         "%s cannot be replaced, because it cannot be read, and may need %s. Push to a "
         "new directory",
-        dc_directory_object_path(f, f->store->name), name);
+        dc_prefix_object_path(f, f->store->name), name);
 }
 
-char *dc_replacement_name_data(const struct dc_store_directory *f,
+char *dc_replacement_name_data(const struct dc_store_prefix *f,
                                const struct dc_replaced_backup *old, const char *ending,
                                struct dc_err *err)
 {
@@ -120,36 +118,36 @@ char *dc_replacement_name_data(const struct dc_store_directory *f,
     return dc_steal(name);
 }
 
-int dc_replacement_check_index(const struct dc_store_directory *f,
+int dc_replacement_check_index(const struct dc_store_prefix *f,
                                const struct dc_replaced_backup *old, bool exists,
                                struct dc_err *err)
 {
     struct dc_object now = {0};
 
-    if (exists && dc_directory_find_object(f, f->store->name, &now, &exists, err) != 0)
+    if (exists && dc_prefix_find_object(f, f->store->name, &now, &exists, err) != 0)
         return -1;
     if (exists == old->exists && now.size == old->index.size &&
         strcmp(now.etag, old->index.etag) == 0)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s: another command has %s it during the push. Push it again",
-                   dc_directory_object_path(f, f->store->name), exists ? "written" : "deleted");
+                   dc_prefix_object_path(f, f->store->name), exists ? "written" : "deleted");
 }
 
 /* --- Deleting --- */
 
-static int remove_object(const struct dc_store_directory *f, const char *name,
+static int remove_object(const struct dc_store_prefix *f, const char *name,
                          const char *index_id, struct dc_err *err)
 {
     char id[DC_SHA256_HEX];
     bool exists;
 
-    if (dc_directory_has_object(f, name, &exists, err) != 0 ||
+    if (dc_prefix_has_object(f, name, &exists, err) != 0 ||
         (exists && dc_pending_read_id(f, f->store->name, id, err) != 0))
         return -1;
     if (exists && strcmp(id, index_id) != 0)
         return 0;
-    if (exists && dc_directory_remove_object(f, name, err) != 0) {
+    if (exists && dc_prefix_remove_object(f, name, err) != 0) {
         if (err->kind != DC_DENIED)
             return -1;
         /* Credentials for backups often may not delete. The next push overwrites the object. */
@@ -160,7 +158,7 @@ static int remove_object(const struct dc_store_directory *f, const char *name,
     return dc_resumable_upload_abort_all(f, name, err);
 }
 
-int dc_replacement_remove_unused(const struct dc_store_directory *f, const char *marker,
+int dc_replacement_remove_unused(const struct dc_store_prefix *f, const char *marker,
                                  const char *data, const char *index_id, struct dc_err *err)
 {
     dc_autofree char *table = dc_chain_table_reference(data, err);

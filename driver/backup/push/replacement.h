@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /*
  * The backup at the store's URL when the push began. A zeroed struct means that there is none.
@@ -25,7 +25,7 @@ struct dc_replaced_backup {
 };
 
 /* Call dc_replaced_backup_done() even after a failure. */
-int dc_replaced_backup_find(const struct dc_store_directory *f, struct dc_replaced_backup *ret,
+int dc_replaced_backup_find(const struct dc_store_prefix *f, struct dc_replaced_backup *ret,
                             struct dc_err *err);
 void dc_replaced_backup_done(struct dc_replaced_backup *old);
 
@@ -33,7 +33,7 @@ void dc_replaced_backup_done(struct dc_replaced_backup *old);
  * Returns the malloc'ed name for the new data object, which has this extension. It depends only
  * on the old backup, so a repeated push finds its upload again.
  */
-char *dc_replacement_name_data(const struct dc_store_directory *f,
+char *dc_replacement_name_data(const struct dc_store_prefix *f,
                                const struct dc_replaced_backup *old, const char *ending,
                                struct dc_err *err);
 
@@ -41,7 +41,7 @@ char *dc_replacement_name_data(const struct dc_store_directory *f,
  * Fails with DC_EXISTS if the index was written or deleted since dc_replaced_backup_find(),
  * because the stem may then be in use. `exists` is whether there is an index now.
  */
-int dc_replacement_check_index(const struct dc_store_directory *f,
+int dc_replacement_check_index(const struct dc_store_prefix *f,
                                const struct dc_replaced_backup *old, bool exists,
                                struct dc_err *err);
 
@@ -51,5 +51,5 @@ int dc_replacement_check_index(const struct dc_store_directory *f,
  * `index_id`. In a versioned bucket, this only adds delete markers, so that earlier versions of
  * the index can still be restored.
  */
-int dc_replacement_remove_unused(const struct dc_store_directory *f, const char *marker,
+int dc_replacement_remove_unused(const struct dc_store_prefix *f, const char *marker,
                                  const char *data, const char *index_id, struct dc_err *err);

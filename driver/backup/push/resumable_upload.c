@@ -24,7 +24,7 @@ enum {
 };
 
 #define UPLOAD_CALL(u, OP, ...) \
-    DC_DIRECTORY_CALL((u)->directory, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
+    DC_PREFIX_CALL((u)->prefix, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
 
 /*
  * Clears the error if the store merely refused the request. Outages, cancellation and lack of
@@ -69,7 +69,7 @@ static int check_age(const struct dc_resumable_upload *u, int64_t begun_ms, stru
 {
     struct dc_object object;
 
-    if (dc_directory_stat_object(u->directory, u->name, &object, err) != 0)
+    if (dc_prefix_stat_object(u->prefix, u->name, &object, err) != 0)
         return err->kind == DC_NOT_FOUND ? ignore_permanent_error(err) : -1;
     if (object.modified_ms / 1000 < begun_ms / 1000)
         return 0;
@@ -143,7 +143,7 @@ void dc_resumable_upload_abort(struct dc_resumable_upload *u)
 int dc_resumable_upload_begin(struct dc_resumable_upload *u, struct dc_err *err)
 {
     dc_resumable_upload_abort(u);
-    return dc_store_run(&UPLOAD_CALL(u, BEGIN, .lock = u->directory->lock), NULL, NULL, err);
+    return dc_store_run(&UPLOAD_CALL(u, BEGIN, .lock = u->prefix->lock), NULL, NULL, err);
 }
 
 static int abort_listed(void *arg, const struct dc_object *o, struct dc_err *err)
@@ -156,10 +156,10 @@ static int abort_listed(void *arg, const struct dc_object *o, struct dc_err *err
                : ignore_permanent_error(err);
 }
 
-int dc_resumable_upload_abort_all(const struct dc_store_directory *f, const char *name,
+int dc_resumable_upload_abort_all(const struct dc_store_prefix *f, const char *name,
                                   struct dc_err *err)
 {
-    struct dc_resumable_upload u = {.directory = f, .name = name};
+    struct dc_resumable_upload u = {.prefix = f, .name = name};
 
     return dc_store_run(&UPLOAD_CALL(&u, LIST_UPLOADS), abort_listed, &u, err) == 0
                ? 0
@@ -181,7 +181,7 @@ static int check_visible(const struct dc_resumable_upload *u, const struct dc_ob
                          struct dc_err *err)
 {
     struct dc_object shown;
-    const bool is_shown = dc_directory_stat_object(u->directory, u->name, &shown, err) == 0;
+    const bool is_shown = dc_prefix_stat_object(u->prefix, u->name, &shown, err) == 0;
 
     if (!is_shown && err->kind != DC_NOT_FOUND)
         return ignore_permanent_error(err);
@@ -191,7 +191,7 @@ static int check_visible(const struct dc_resumable_upload *u, const struct dc_ob
     return dc_fail(err, DC_CHANGED, 0,
                    "%s: the store accepted the upload, but shows %s: the object was written or "
                    "deleted after the upload began; push it again",
-                   dc_directory_object_path(u->directory, u->name),
+                   dc_prefix_object_path(u->prefix, u->name),
                    is_shown ? "different content" : "nothing");
 }
 

@@ -9,11 +9,11 @@
 
 #include "decant/err.h"
 #include "push/part_reader.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "store/object.h"
 
 struct dc_resumable_upload {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     const char *name;
     struct dc_multipart upload;
     bool cannot_resume; /* No later push could find or complete this upload. */
@@ -46,5 +46,5 @@ bool dc_upload_is_refused(const struct dc_err *err);
 void dc_resumable_upload_abort(struct dc_resumable_upload *u);
 
 /* Aborts all uploads for a name. Ignores refusals, but fails if the store is unreachable. */
-int dc_resumable_upload_abort_all(const struct dc_store_directory *f, const char *name,
+int dc_resumable_upload_abort_all(const struct dc_store_prefix *f, const char *name,
                                   struct dc_err *err);

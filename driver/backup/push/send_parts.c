@@ -53,8 +53,8 @@ static void start_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
 {
     l->part = part;
     l->stream.read = read_part_again;
-    l->call = DC_DIRECTORY_CALL(&p->directory, PART, p->to.name, .upload = &p->to.upload,
-                                .part = part->number);
+    l->call = DC_PREFIX_CALL(&p->prefix, PART, p->to.name, .upload = &p->to.upload,
+                             .part = part->number);
     l->call.body = (struct dc_store_body){.data = part->is_buffered ? part->data : NULL,
                                           .stream = part->is_buffered ? NULL : &l->stream,
                                           .len = part->len,
@@ -144,7 +144,7 @@ static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "%s: the file is larger than 48.8 TiB, the limit for an object; use "
                            "a compressed format",
-                           dc_directory_object_path(&p->directory, p->to.name));
+                           dc_prefix_object_path(&p->prefix, p->to.name));
         if (dc_multipart_set_part(&p->sent, part->number, part->len, "", part->digest, err) !=
             0)
             return -1;
@@ -177,7 +177,7 @@ static int restart_upload_with_md5(struct dc_bucket_push *p, struct dc_err *err)
         return dc_fail(
             err, DC_REMOTE, 0,
             "%s: the store refuses SHA-256 checksums, which it accepted before. Push it again",
-            dc_directory_object_path(&p->directory, p->to.name));
+            dc_prefix_object_path(&p->prefix, p->to.name));
     if (dc_resumable_upload_begin(&p->to, err) != 0)
         return -1;
     for (unsigned i = 0; i < p->n_lanes; i++)

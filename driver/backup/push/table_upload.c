@@ -139,7 +139,7 @@ static int begin_encryption(struct table_body *b, const char *key, struct dc_err
                               err);
 }
 
-int dc_put_table(const struct dc_store_directory *f, struct dc_table_recorder *r,
+int dc_put_table(const struct dc_store_prefix *f, struct dc_table_recorder *r,
                  const struct dc_buf *index, struct dc_written_object *w, struct dc_err *err)
 {
     DC_AUTO(free_body) struct table_body *b = calloc(1, sizeof *b);

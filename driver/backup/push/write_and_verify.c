@@ -9,11 +9,11 @@
 #include "push/read_back.h"
 #include "store/store.h"
 
-static int put_object(const struct dc_store_directory *f, const struct dc_store_body *body,
+static int put_object(const struct dc_store_prefix *f, const struct dc_store_body *body,
                       bool if_absent, struct dc_written_object *w, struct dc_err *err)
 {
-    struct dc_store_call c = DC_DIRECTORY_CALL(f, WRITE, w->name, .lock = f->lock,
-                                               .if_absent = if_absent, .body = *body);
+    struct dc_store_call c = DC_PREFIX_CALL(f, WRITE, w->name, .lock = f->lock,
+                                            .if_absent = if_absent, .body = *body);
 
     if (dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
@@ -34,7 +34,7 @@ static int make_body(const struct dc_buf *text, struct dc_written_object *w,
     return 0;
 }
 
-int dc_put_body(const struct dc_store_directory *f, const struct dc_store_body *body,
+int dc_put_body(const struct dc_store_prefix *f, const struct dc_store_body *body,
                 struct dc_written_object *w, struct dc_err *err)
 {
     struct dc_stored_part whole = {.bytes = body->len};
@@ -49,7 +49,7 @@ int dc_put_body(const struct dc_store_directory *f, const struct dc_store_body *
     return w->reads_back ? dc_read_back(f, &what, err) : 0;
 }
 
-int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
+int dc_put_text(const struct dc_store_prefix *f, const struct dc_buf *text,
                 struct dc_written_object *w, struct dc_err *err)
 {
     struct dc_store_body body;
@@ -57,7 +57,7 @@ int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
     return make_body(text, w, &body, err) == 0 ? dc_put_body(f, &body, w, err) : -1;
 }
 
-int dc_put_text_if_absent(const struct dc_store_directory *f, const char *name,
+int dc_put_text_if_absent(const struct dc_store_prefix *f, const char *name,
                           const struct dc_buf *text, enum dc_put_created *ret,
                           struct dc_err *err)
 {

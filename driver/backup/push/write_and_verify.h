@@ -7,7 +7,7 @@
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/err.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "store/object.h"
 
 struct dc_written_object {
@@ -23,10 +23,10 @@ struct dc_written_object {
  * Writes an object in one request, and ensures that it has f->lock. With `reads_back`, fails
  * with DC_CHANGED if it then reads differently.
  */
-int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
+int dc_put_text(const struct dc_store_prefix *f, const struct dc_buf *text,
                 struct dc_written_object *w, struct dc_err *err);
 /* Like dc_put_text(), for a body that has its checksum. Leaves w->digest as it is. */
-int dc_put_body(const struct dc_store_directory *f, const struct dc_store_body *body,
+int dc_put_body(const struct dc_store_prefix *f, const struct dc_store_body *body,
                 struct dc_written_object *w, struct dc_err *err);
 
 enum dc_put_created {
@@ -37,6 +37,6 @@ enum dc_put_created {
 };
 
 /* Writes an object only if it does not exist. Does not verify it. */
-int dc_put_text_if_absent(const struct dc_store_directory *f, const char *name,
+int dc_put_text_if_absent(const struct dc_store_prefix *f, const char *name,
                           const struct dc_buf *text, enum dc_put_created *ret,
                           struct dc_err *err);

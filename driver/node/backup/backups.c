@@ -61,7 +61,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
                                             .allows_none = req->allows_none,
                                             .allows_mixed = req->allows_mixed,
                                             .has_stored = req->has_stored};
-    const struct dc_store_directory top = dc_store_get_directory(o->store);
+    const struct dc_store_prefix top = dc_store_get_prefix(o->store);
     Decant__V1alpha1__FindBackupResponse *to = reply;
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     DC_AUTO(dc_secret_free) char *text = NULL;

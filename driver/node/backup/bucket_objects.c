@@ -22,7 +22,7 @@
 #include "node/backup/backups.h"
 #include "node/tasks/tasks.h"
 #include "push/object.h"
-#include "push/ownership/directory_ownership.h"
+#include "push/ownership/prefix_ownership.h"
 #include "rpc/msg.h"
 #include "sandbox/sandbox.h"
 #include "sandbox/task.h"
@@ -89,7 +89,7 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
                                     .absent = (const char *const *)req->absent,
                                     .n_absent = req->n_absent,
                                     .replaces = req->replaces};
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
 
     if (req->record) {
         wanted.zone = req->record->zone;
@@ -98,7 +98,7 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
         wanted.lineages = (const char *const *)req->record->lineages;
         wanted.n_lineages = req->record->n_lineages;
     }
-    if (dc_push_reserve_directory(o, &wanted, &found, err) != 0 ||
+    if (dc_push_reserve_prefix(o, &wanted, &found, err) != 0 ||
         dc_msg_text(&to->owner, found.owner, err) != 0 ||
         dc_msg_text(&to->owner_name, found.owner_name, err) != 0)
         return -1;

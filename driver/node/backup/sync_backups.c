@@ -135,7 +135,7 @@ static void mark_damaged(struct dc_backup *b, const char *problem)
 static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&s->c, b);
     struct dc_object mark;
 
     s->reply->adopted += !known && b->is_ours && b->has_manifests;
@@ -148,8 +148,7 @@ static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err
     b->is_incremental = known->continues;
     if (b->objects)
         mark_damaged(b, s->is_locked ? DELETE_MARKER_TEXT : DC_BACKUP_NO_MANIFESTS);
-    else if (s->is_locked &&
-             dc_directory_find_oldest(&directory, DC_BACKUP_OWNER, &mark, err) == 0)
+    else if (s->is_locked && dc_prefix_find_oldest(&prefix, DC_BACKUP_OWNER, &mark, err) == 0)
         mark_damaged(b, DELETE_MARKER_TEXT);
     else if (err->kind == DC_NOT_FOUND)
         dc_err_clear(err);
@@ -207,34 +206,33 @@ static bool is_released(const struct sync *s, const struct dc_backup *b)
  * marker with a different owner must be inherited. Manually uploaded markers have no owner and
  * are kept.
  */
-static int release_adopted_hold(const struct dc_store_directory *directory,
+static int release_adopted_hold(const struct dc_store_prefix *prefix,
                                 struct dc_removed *removed, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
 
-    if (dc_directory_load(directory, DC_BACKUP_HOLD, NULL, &text, err) != 0)
+    if (dc_prefix_load(prefix, DC_BACKUP_HOLD, NULL, &text, err) != 0)
         return -1;
     dc_marker_parse_owner(text.data ? text.data : "", DC_BACKUP_HOLD, &found);
     if (!found.owner[0])
         return 0;
-    return dc_owner_remove(directory, DC_BACKUP_HOLD,
-                           &(struct dc_removal){.owner = found.owner}, removed, err);
+    return dc_owner_remove(prefix, DC_BACKUP_HOLD, &(struct dc_removal){.owner = found.owner},
+                           removed, err);
 }
 
 static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&s->c, b);
     const struct dc_reservation wanted = {
         .owner = s->req->owner, .owner_name = s->req->owner_name, .replaces = ""};
     const bool is_marked = b->held;
-    struct dc_directory_owner found = {0};
+    struct dc_prefix_owner found = {0};
     struct dc_removed removed;
 
     if (dc_names_contain(DC_NAMES_OF(s->req, holds), b->name)) {
         b->held = true;
-        if (!is_marked &&
-            dc_owner_reserve(&directory, DC_BACKUP_HOLD, &wanted, &found, err) != 0)
+        if (!is_marked && dc_owner_reserve(&prefix, DC_BACKUP_HOLD, &wanted, &found, err) != 0)
             return dc_wrap(err, "hold %s", b->name);
         set_backup_text(s->holds, b,
                         b->has_manifests && !dc_backup_is_manifests(found.obstacle)
@@ -244,11 +242,11 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
         set_backup_text(s->holds, b, "Foreign");
     } else if (is_marked) {
         set_backup_text(s->holds, b, "Marked");
-        if (dc_owner_remove(&directory, DC_BACKUP_HOLD,
+        if (dc_owner_remove(&prefix, DC_BACKUP_HOLD,
                             &(struct dc_removal){.owner = wanted.owner}, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
         if (removed.keep_reason[0] && b->is_ours &&
-            release_adopted_hold(&directory, &removed, err) != 0)
+            release_adopted_hold(&prefix, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
         b->held = removed.keep_reason[0];
         set_backup_text(s->holds, b, b->held ? "Foreign" : "");
@@ -259,7 +257,7 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 static int sync_drill_file(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&s->c, b);
     struct dc_drill_file *v = &b->drill;
 
     if (!known || known->drill_time < v->tried_s || b->is_newer)
@@ -273,7 +271,7 @@ static int sync_drill_file(struct sync *s, struct dc_backup *b, struct dc_err *e
     }
     v->is_suspect = known->suspect;
     if (!b->has_manifests || b->state == DC_BACKUP_UNREADABLE ||
-        dc_drill_file_write(&directory, v, err) == 0)
+        dc_drill_file_write(&prefix, v, err) == 0)
         return 0;
     return dc_wrap(err, "record the restore test of %s", b->name);
 }
@@ -334,19 +332,19 @@ static void record_lock(struct sync *s, const struct dc_backup *b, int64_t until
 static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&s->c, b);
     const struct dc_removal wanted = {.owner = s->req->owner,
                                       .unmarked = known != NULL,
                                       .unmarked_bytes = known ? known->stored_bytes : 0,
                                       .is_locked = s->is_locked};
     struct dc_removed removed;
 
-    if (dc_owner_remove(&directory, DC_BACKUP_OWNER, &wanted, &removed, err) != 0) {
+    if (dc_owner_remove(&prefix, DC_BACKUP_OWNER, &wanted, &removed, err) != 0) {
         set_backup_text(s->obstacles, b, "the store refuses to delete it");
         (void)dc_wrap(err, "delete %s", b->name);
         if (defer_permanent_error(s, err) != 0 ||
-            dc_directory_has_object(&directory, dc_backup_manifests_name(b), &b->has_manifests,
-                                    err) != 0)
+            dc_prefix_has_object(&prefix, dc_backup_manifests_name(b), &b->has_manifests,
+                                 err) != 0)
             return -1;
         b->state = b->has_manifests ? b->state : DC_BACKUP_UNFINISHED;
     } else if (removed.locked_until_s > 0) {
@@ -554,7 +552,7 @@ static void end_sync(struct sync *s)
 int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *reply,
                           struct dc_err *err)
 {
-    const struct dc_store_directory top = dc_store_get_directory(o->store);
+    const struct dc_store_prefix top = dc_store_get_prefix(o->store);
     DC_AUTO(end_sync)
     struct sync s = {.req = request,
                      .reply = reply,

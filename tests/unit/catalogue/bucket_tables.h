@@ -41,7 +41,7 @@
 
 struct bucket {
     struct memory_bucket memory; /* Its paths begin with a slash. */
-    struct dc_store_directory top;
+    struct dc_store_prefix top;
     struct dc_catalogue catalogue; /* For the action. It is freed afterwards. */
     unsigned reads;
     json_t *settings, *failures;

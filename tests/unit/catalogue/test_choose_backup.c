@@ -48,9 +48,9 @@ int __wrap_dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedul
     return fail_if_down("markers", err);
 }
 
-__typeof__(dc_directory_list_versions) __wrap_dc_directory_list_versions;
-int __wrap_dc_directory_list_versions(const struct dc_store_directory *f, const char *prefix,
-                                      dc_object_fn *each, void *arg, struct dc_err *err)
+__typeof__(dc_prefix_list_versions) __wrap_dc_prefix_list_versions;
+int __wrap_dc_prefix_list_versions(const struct dc_store_prefix *f, const char *prefix,
+                                   dc_object_fn *each, void *arg, struct dc_err *err)
 {
     dc_autofree char *name = strdup(get_text("version"));
 

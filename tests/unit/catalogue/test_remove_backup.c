@@ -11,7 +11,7 @@
 /* Removes the backup "a", which has five objects, and counts what remains. */
 static int remove_backup(struct bucket *b, struct dc_err *err)
 {
-    const struct dc_store_directory directory = {.store = b->top.store, .path = "a/"};
+    const struct dc_store_prefix prefix = {.store = b->top.store, .path = "a/"};
 
     b->memory.has_locks &= !bucket_has(b, "no-locks");
     const struct dc_removal wanted = {.owner = bucket_get(b, "remover", "us"),
@@ -22,8 +22,8 @@ static int remove_backup(struct bucket *b, struct dc_err *err)
                                       .is_locked = bucket_has(b, "locked")};
     struct dc_removed removed = {.keep_reason = "not set"};
     unsigned visible = 0, hidden = 0;
-    const int rc = dc_owner_remove(&directory, bucket_get(b, "marker", DC_BACKUP_OWNER),
-                                   &wanted, &removed, err);
+    const int rc = dc_owner_remove(&prefix, bucket_get(b, "marker", DC_BACKUP_OWNER), &wanted,
+                                   &removed, err);
 
     if (rc == 0) {
         bucket_add(b, removed.count > 0, "deleted=%u", removed.count);

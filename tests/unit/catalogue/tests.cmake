@@ -4,7 +4,7 @@ target_link_options(test_retention_decision PRIVATE -Wl,--wrap=malloc -Wl,--wrap
 decant_scene_test(pushed_disks "decant_catalogue;decant_runtime")
 decant_scene_test(choose_backup "decant_catalogue;decant_runtime")
 target_link_options(test_choose_backup PRIVATE
-    -Wl,--wrap=dc_catalogue_read -Wl,--wrap=dc_catalogue_read_markers -Wl,--wrap=dc_directory_list_versions)
+    -Wl,--wrap=dc_catalogue_read -Wl,--wrap=dc_catalogue_read_markers -Wl,--wrap=dc_prefix_list_versions)
 
 add_library(bucket_tables STATIC
     ${CMAKE_CURRENT_LIST_DIR}/bucket_tables.c ../lib/memory_store.c ../lib/fault.c ../lib/dir_fixture.c)

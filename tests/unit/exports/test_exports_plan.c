@@ -207,9 +207,9 @@ TEST(nothing_is_written_before_the_prefix_is_reserved)
 {
     struct world o = served();
 
-    o.pushes = o.pushing.has_credentials = o.pushing.is_workload = o.pushing.needs_directory =
+    o.pushes = o.pushing.has_credentials = o.pushing.is_workload = o.pushing.needs_prefix =
         true;
-    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
+    CHECK(o, DC_EX_RESERVE_PREFIX, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
     o.volume.failure = "FolderTaken";
     o.volume.failure_text = "it has a complete backup";
     o.volume.retry_s = o.volume.now_s + 5;
@@ -217,11 +217,11 @@ TEST(nothing_is_written_before_the_prefix_is_reserved)
     o.volume.node = "";
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "FolderTaken", "", 3, false);
     o.volume.now_s = o.volume.retry_s;
-    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_PENDING, "FolderTaken", "", 3, false);
+    CHECK(o, DC_EX_RESERVE_PREFIX, DC_EX_PENDING, "FolderTaken", "", 3, false);
     o.volume.failure = "";
     o.volume.stored_s = o.volume.now_s;
     o.pushing.all_stored = true;
-    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_RUNNING, "Pushing", "", 3, false);
+    CHECK(o, DC_EX_RESERVE_PREFIX, DC_EX_RUNNING, "Pushing", "", 3, false);
     o.volume.stored_s = 0;
     o.volume.snapshot = "WorkloadSnapshot db";
     o.volume.bound = false;

@@ -27,7 +27,7 @@ static void plan_push(struct scene *s)
                                           [DC_EX_DELETE_COPY] = "delete-copy",
                                           [DC_EX_DELETE] = "delete-export",
                                           [DC_EX_READ_CREDENTIALS] = "credentials",
-                                          [DC_EX_RESERVE_DIRECTORY] = "reserve",
+                                          [DC_EX_RESERVE_PREFIX] = "reserve",
                                           [DC_EX_STORE_MANIFESTS] = "manifests"};
     struct dc_ex_memory memory = {
         .confirmation = IS("read")        ? DC_EX_AWAITS_CONFIRMATION
@@ -65,7 +65,7 @@ static void plan_push(struct scene *s)
                                           .has_reader = IS("readers"),
                                           .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
                                           .is_workload = IS("workload"),
-                                          .needs_directory = IS("unreserved"),
+                                          .needs_prefix = IS("unreserved"),
                                           .all_stored = IS("all"),
                                           .missing = dc_json_str(s->objects, "missing"),
                                           .losses = IS("losses"),

@@ -12,7 +12,7 @@
 static struct fixture {
     struct memory_bucket bucket;
     struct dc_store *store;
-    struct dc_store_directory directory;
+    struct dc_store_prefix prefix;
     /* How this operation fails. */
     enum dc_store_op op;
     enum dc_err_kind kind;
@@ -60,7 +60,7 @@ static void open_store(void)
     t = (struct fixture){.bucket.admit = admit_request};
     assert_int_equal(dc_store_open_as(&memory_store, &access, &t.store, &(struct dc_err){0}),
                      0);
-    t.directory = dc_store_get_directory(t.store);
+    t.prefix = dc_store_get_prefix(t.store);
 }
 
 TEST(parts_are_few_enough_for_the_store)
@@ -94,7 +94,7 @@ TEST(parts_are_few_enough_for_the_store)
         t.status = rows[i].status;
         t.refuses_sha256 = rows[i].refuses_sha256;
         const int rc =
-            dc_choose_part_size(&t.directory, "disk", rows[i].mib * DC_MIB, &part, &err);
+            dc_choose_part_size(&t.prefix, "disk", rows[i].mib * DC_MIB, &part, &err);
         if (part != rows[i].part_mib * DC_MIB || (rc == 0) != (part > 0) || t.bucket.uploads)
             fail_msg("%s: parts of %llu bytes; %s", rows[i].name, (unsigned long long)part,
                      err.msg);
@@ -109,15 +109,15 @@ static void send_parts(struct dc_resumable_upload *u, size_t part_bytes)
     struct dc_err err = {0};
 
     *u = (struct dc_resumable_upload){
-        .directory = &t.directory, .name = "disk", .upload.part_bytes = part_bytes};
+        .prefix = &t.prefix, .name = "disk", .upload.part_bytes = part_bytes};
     assert_int_equal(dc_resumable_upload_begin(u, &err), 0);
     for (unsigned part = 1; part <= 3; part++) {
         const struct dc_store_body body = {
             .data = sum, .len = part < 3 ? part_bytes : 1, .sha256 = sum};
 
         assert_int_equal(
-            dc_store_run(&DC_DIRECTORY_CALL(&t.directory, PART, "disk", .upload = &u->upload,
-                                            .part = part, .body = body),
+            dc_store_run(&DC_PREFIX_CALL(&t.prefix, PART, "disk", .upload = &u->upload,
+                                         .part = part, .body = body),
                          NULL, NULL, &err),
             0);
     }

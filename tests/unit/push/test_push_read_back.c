@@ -63,7 +63,7 @@ static uint64_t read_parts(const struct t_reply *script, size_t n, unsigned part
     (void)snprintf(url, sizeof url, "s3+%s", t_server_url(server, "/bucket/key"));
     assert_int_equal(dc_loop_new(&s.loop, err), 0);
     assert_int_equal(dc_store_open(&s, &store, err), 0);
-    const struct dc_store_directory folder = dc_store_get_directory(store);
+    const struct dc_store_prefix folder = dc_store_get_prefix(store);
     int rc = dc_read_back(&folder, &what, err);
     assert_int_equal(rc, err->kind == DC_OK ? 0 : -1);
     *ret_requests = t_server_requests(server);

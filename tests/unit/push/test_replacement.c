@@ -162,7 +162,7 @@ static void push(const char *directory, const struct backup *b)
 struct reader {
     struct dc_source_spec spec;
     struct dc_store *store;
-    struct dc_store_directory top;
+    struct dc_store_prefix top;
     struct dc_catalogue catalogue;
 };
 
@@ -174,7 +174,7 @@ static void open_reader(struct reader *r, const char *url, const char *key)
 
     assert_int_equal(dc_store_open_as(&memory_store, &access, &r->store, &(struct dc_err){0}),
                      0);
-    r->top = dc_store_get_directory(r->store);
+    r->top = dc_store_get_prefix(r->store);
 }
 
 static void read_catalogue(struct reader *r, const char *key)

@@ -16,7 +16,7 @@
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"
 #include "push/pending_record.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 #define FIRST_LINE "decant-etags 1\n"
 #define TEXT_MAX   (128 * DC_KIB)
@@ -38,15 +38,15 @@ struct base_object {
 
 /* --- Fingerprints --- */
 
-static int get_fingerprint(const struct dc_store_directory *f, const char *reference,
+static int get_fingerprint(const struct dc_store_prefix *f, const char *reference,
                            struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
                            struct dc_err *err)
 {
     const char *name;
-    const struct dc_store_directory there = dc_directory_locate(f, reference, &name);
+    const struct dc_store_prefix there = dc_prefix_locate(f, reference, &name);
     char text[sizeof ret_head->etag + sizeof ret_head->modified];
 
-    if (dc_directory_stat_object(&there, name, ret_head, err) != 0)
+    if (dc_prefix_stat_object(&there, name, ret_head, err) != 0)
         return -1;
     ret_version[0] = '\0';
     (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
@@ -163,14 +163,14 @@ static int convert_to_ciphertext_range(struct block_verifier *r, struct dc_err *
 }
 
 /* Verifies the blocks that start within `bytes` of the next block. */
-static int read_piece(const struct dc_store_directory *f, struct block_verifier *r,
-                      uint64_t bytes, struct dc_err *err)
+static int read_piece(const struct dc_store_prefix *f, struct block_verifier *r, uint64_t bytes,
+                      struct dc_err *err)
 {
     const struct dc_chain_index *x = r->object->index;
     struct dc_call_range *range = &r->range;
     const char *name;
-    const struct dc_store_directory there =
-        dc_directory_locate(f, x->objects[r->object->i].reference, &name);
+    const struct dc_store_prefix there =
+        dc_prefix_locate(f, x->objects[r->object->i].reference, &name);
 
     range->at = range->end = x->blocks[r->block].off;
     for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
@@ -178,16 +178,16 @@ static int read_piece(const struct dc_store_directory *f, struct block_verifier 
         range->end = x->blocks[i].off + x->blocks[i].len;
     if ((x->objects[r->object->i].payload.start > 0 &&
          convert_to_ciphertext_range(r, err) != 0) ||
-        dc_directory_read_range(&there, name, NULL, range, err) != 0)
+        dc_prefix_read_range(&there, name, NULL, range, err) != 0)
         return -1;
     if (range->at < range->end)
         return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes",
-                       dc_directory_object_path(&there, name), range->at);
+                       dc_prefix_object_path(&there, name), range->at);
     return 0;
 }
 
 /* Verifies a random range, so that repeated backups eventually find any damage. */
-static int read_sample(const struct dc_store_directory *f, struct block_verifier *r,
+static int read_sample(const struct dc_store_prefix *f, struct block_verifier *r,
                        struct dc_err *err)
 {
     const struct base_object *o = r->object;
@@ -200,14 +200,14 @@ static int read_sample(const struct dc_store_directory *f, struct block_verifier
     return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
 }
 
-static int read_all(const struct dc_store_directory *f, struct block_verifier *r,
+static int read_all(const struct dc_store_prefix *f, struct block_verifier *r,
                     const struct dc_base_versions *versions, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
     while (r->block < r->object->index->n_blocks) {
         const uint64_t from = r->object->index->blocks[r->block].off;
 
-        if (read_piece(f, r, DC_DIRECTORY_READ_BYTES, err) != 0)
+        if (read_piece(f, r, DC_PREFIX_READ_BYTES, err) != 0)
             return -1;
         if (versions->on_verified)
             versions->on_verified(versions->arg, r->range.end - from);
@@ -240,7 +240,7 @@ static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *r
 }
 
 /* Verifies a base object. DC_NOT_FOUND and DC_CHANGED mean that it cannot be used. */
-static int check_object(const struct dc_store_directory *f, const struct base_object *object,
+static int check_object(const struct dc_store_prefix *f, const struct base_object *object,
                         struct dc_base_versions *versions, struct dc_err *err)
 {
     const struct dc_chain_object *wanted = &object->index->objects[object->i];
@@ -278,7 +278,7 @@ static int check_object(const struct dc_store_directory *f, const struct base_ob
  * Checks that an object has not changed during the push, and updates `version` to its current
  * fingerprint.
  */
-static int check_object_unchanged(const struct dc_store_directory *f,
+static int check_object_unchanged(const struct dc_store_prefix *f,
                                   const struct dc_chain_object *o, char version[DC_SHA256_HEX],
                                   struct dc_err *err)
 {
@@ -299,7 +299,7 @@ static int check_object_unchanged(const struct dc_store_directory *f,
                    reference);
 }
 
-int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+int dc_build_etag_list(const struct dc_store_prefix *f, const struct dc_chain_index *index,
                        const struct dc_base_versions *versions, const char *etag,
                        struct dc_buf *ret, struct dc_err *err)
 {
@@ -359,14 +359,14 @@ static void end_reading(struct index_reading *r)
     dc_chain_parser_done(&r->parser);
 }
 
-static int read_index(const struct dc_store_directory *f, struct dc_chain_index *ret,
+static int read_index(const struct dc_store_prefix *f, struct dc_chain_index *ret,
                       struct dc_err *err)
 {
     DC_AUTO(end_reading)
     struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
                               .parser = {.index = ret, .key = f->key}};
 
-    if (dc_directory_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
+    if (dc_prefix_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
         dc_chain_parse_end(&r.parser, err) != 0)
         return -1;
     if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
@@ -394,11 +394,11 @@ static int make_sibling_reference(char **reference, const char *directory, struc
 }
 
 /* Rejects a base object in the target directory, because this push would overwrite it. */
-static int reject_base_in_target(const struct dc_store_directory *f, const char *reference,
+static int reject_base_in_target(const struct dc_store_prefix *f, const char *reference,
                                  struct dc_err *err)
 {
     const char *name;
-    const struct dc_store_directory there = dc_directory_locate(f, reference, &name);
+    const struct dc_store_prefix there = dc_prefix_locate(f, reference, &name);
 
     if (!dc_ends_with(f->store->path, there.path + strlen("..")) &&
         strcmp(f->store->path, there.path + strlen("../")) != 0)
@@ -407,11 +407,11 @@ static int reject_base_in_target(const struct dc_store_directory *f, const char 
                    reference);
 }
 
-int dc_read_etag_list(const struct dc_store_directory *f, char **ret, struct dc_err *err)
+int dc_read_etag_list(const struct dc_store_prefix *f, char **ret, struct dc_err *err)
 {
     dc_autofree char *name = dc_chain_replace_extension(f->store->name, DC_BACKUP_ETAGS, err);
 
-    if (!name || (dc_directory_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
+    if (!name || (dc_prefix_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
                   err->kind != DC_DENIED))
         return -1;
     dc_err_clear(err);
@@ -422,7 +422,7 @@ int dc_read_etag_list(const struct dc_store_directory *f, char **ret, struct dc_
  * Reads the base index and verifies its objects, which a lifecycle rule or another push may
  * have deleted or replaced.
  */
-static int read_and_check(const struct dc_store_directory *f, const char *since,
+static int read_and_check(const struct dc_store_prefix *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *err)
 {
@@ -432,7 +432,7 @@ static int read_and_check(const struct dc_store_directory *f, const char *since,
     if (!index || make_sibling_reference(&index, since, err) != 0)
         return -1;
     const char *name;
-    const struct dc_store_directory there = dc_directory_locate(f, index, &name);
+    const struct dc_store_prefix there = dc_prefix_locate(f, index, &name);
     if (read_index(&there, ret, err) != 0 || dc_read_etag_list(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
@@ -449,7 +449,7 @@ static int read_and_check(const struct dc_store_directory *f, const char *since,
     return 0;
 }
 
-static bool is_in_unlisted_directory(const struct dc_store *store)
+static bool is_in_unlisted_prefix(const struct dc_store *store)
 {
     const char *path = store->path + store->bucket_len; /* Empty, or it ends with a slash. */
     char name[DC_CHAIN_NAME + 2];
@@ -459,10 +459,10 @@ static bool is_in_unlisted_directory(const struct dc_store *store)
     const char *slash = memrchr(path, '/', strlen(path) - 1), *start = slash ? slash + 1 : path;
 
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(start, "/"), start);
-    return !dc_directory_is_listed_name(name);
+    return !dc_prefix_is_listed_name(name);
 }
 
-int dc_base_index_read(const struct dc_store_directory *f, const char *since,
+int dc_base_index_read(const struct dc_store_prefix *f, const char *since,
                        struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                        struct dc_err *why_not, struct dc_err *err)
 {
@@ -471,7 +471,7 @@ int dc_base_index_read(const struct dc_store_directory *f, const char *since,
                        "base backup \"%.100s\": expected the name of a directory next to the "
                        "chain's directory, consisting of letters, digits, '.', '-' and '_'",
                        since);
-    if (is_in_unlisted_directory(f->store)) {
+    if (is_in_unlisted_prefix(f->store)) {
         (void)dc_fail(why_not, DC_PRECONDITION, 0,
                       "the target directory is hidden or has an unprintable name, so pruning "
                       "could delete the backup that it would depend on");

@@ -5,7 +5,7 @@
  */
 #pragma once
 #include "chain/index.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /*
  * To detect replaced objects, a list of fingerprints is stored next to each index (see
@@ -31,20 +31,20 @@ struct dc_base_versions {
  * was just uploaded. Fails with DC_CHANGED if an object was replaced or deleted since it
  * was verified. The caller frees *ret, even after a failure.
  */
-int dc_build_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+int dc_build_etag_list(const struct dc_store_prefix *f, const struct dc_chain_index *index,
                        const struct dc_base_versions *versions, const char *etag,
                        struct dc_buf *ret, struct dc_err *err);
 /*
  * Reads the list of the index in f that has the store's name. *ret must be NULL, and stays so
  * if the list is missing or access is denied. The caller frees it, even after a failure.
  */
-int dc_read_etag_list(const struct dc_store_directory *f, char **ret, struct dc_err *err);
+int dc_read_etag_list(const struct dc_store_prefix *f, char **ret, struct dc_err *err);
 
 /*
  * Reads the index of the same name from the sibling directory `since`, and verifies its
  * objects. The references in *ret are relative to f. If the chain cannot be continued, succeeds
  * with an empty *ret and the reason in why_not. An unreachable store is an error.
  */
-int dc_base_index_read(const struct dc_store_directory *f, const char *since,
+int dc_base_index_read(const struct dc_store_prefix *f, const char *since,
                        struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                        struct dc_err *why_not, struct dc_err *err);

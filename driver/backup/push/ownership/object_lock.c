@@ -11,12 +11,12 @@
 /* The clock skew that S3 tolerates. */
 #define SKEW_S (15 * 60)
 
-int dc_lock_check_store(const struct dc_store_directory *f, struct dc_err *err)
+int dc_lock_check_store(const struct dc_store_prefix *f, struct dc_err *err)
 {
-    return dc_store_run(&DC_DIRECTORY_CALL(f, CHECK_LOCKS, f->store->name), NULL, NULL, err);
+    return dc_store_run(&DC_PREFIX_CALL(f, CHECK_LOCKS, f->store->name), NULL, NULL, err);
 }
 
-static int check_date(const struct dc_store_directory *f, const char *name, struct dc_err *err)
+static int check_date(const struct dc_store_prefix *f, const char *name, struct dc_err *err)
 {
     char until[DC_RFC3339_SIZE];
 
@@ -26,11 +26,11 @@ static int check_date(const struct dc_store_directory *f, const char *name, stru
     return dc_fail(err, DC_PRECONDITION, 0,
                    "%s: the lock would have expired at %s, which is in the past; store it "
                    "again with a longer duration",
-                   dc_directory_object_path(f, name), until);
+                   dc_prefix_object_path(f, name), until);
 }
 
 /* A lock cannot be shortened, so refuse a date that is too far ahead by the store's clock. */
-static int check_clock(const struct dc_store_directory *f, struct dc_err *err)
+static int check_clock(const struct dc_store_prefix *f, struct dc_err *err)
 {
     const int64_t now_s = dc_store_now(f->store);
     char until[DC_RFC3339_SIZE], now[DC_RFC3339_SIZE];
@@ -45,7 +45,7 @@ static int check_clock(const struct dc_store_directory *f, struct dc_err *err)
                    until, now);
 }
 
-int dc_lock_begin(struct dc_store_directory *f, const struct dc_object_lock *lock,
+int dc_lock_begin(struct dc_store_prefix *f, const struct dc_object_lock *lock,
                   struct dc_err *err)
 {
     f->lock = *lock;
@@ -58,10 +58,10 @@ int dc_lock_begin(struct dc_store_directory *f, const struct dc_object_lock *loc
 
 /* --- One version --- */
 
-int dc_lock_read(const struct dc_store_directory *f, const char *name, const char *version,
+int dc_lock_read(const struct dc_store_prefix *f, const char *name, const char *version,
                  struct dc_object_lock *ret, struct dc_err *err)
 {
-    struct dc_store_call c = DC_DIRECTORY_CALL(f, GET_LOCK, name, .version = version);
+    struct dc_store_call c = DC_PREFIX_CALL(f, GET_LOCK, name, .version = version);
 
     if (dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
@@ -78,11 +78,11 @@ static bool has_lock(const struct dc_object_lock *is, const struct dc_object_loc
  * The upload's lock headers are not enough: another push may have started the upload, or the
  * store may ignore them.
  */
-int dc_lock_version(const struct dc_store_directory *f, const char *name, const char *version,
+int dc_lock_version(const struct dc_store_prefix *f, const char *name, const char *version,
                     struct dc_err *err)
 {
     struct dc_store_call set =
-        DC_DIRECTORY_CALL(f, SET_LOCK, name, .version = version, .lock = f->lock);
+        DC_PREFIX_CALL(f, SET_LOCK, name, .version = version, .lock = f->lock);
     struct dc_object_lock is;
 
     if (f->lock.until_s == 0)
@@ -109,10 +109,10 @@ int dc_lock_version(const struct dc_store_directory *f, const char *name, const 
                    dc_store_show(&set));
 }
 
-int dc_lock_extend(const struct dc_store_directory *f, const char *name, const char *version,
+int dc_lock_extend(const struct dc_store_prefix *f, const char *name, const char *version,
                    struct dc_err *err)
 {
-    struct dc_store_directory in_its_mode = *f;
+    struct dc_store_prefix in_its_mode = *f;
     struct dc_object_lock is;
 
     if (dc_lock_read(f, name, version, &is, err) != 0)
@@ -127,11 +127,11 @@ int dc_lock_extend(const struct dc_store_directory *f, const char *name, const c
 /* --- A chain --- */
 
 /* Locks the ownership marker if there is one. "decant push" does not write it. */
-static int lock_marker(const struct dc_store_directory *f, struct dc_err *err)
+static int lock_marker(const struct dc_store_prefix *f, struct dc_err *err)
 {
     struct dc_object mark;
 
-    if (dc_directory_find_oldest(f, DC_BACKUP_OWNER, &mark, err) == 0)
+    if (dc_prefix_find_oldest(f, DC_BACKUP_OWNER, &mark, err) == 0)
         return dc_lock_version(f, DC_BACKUP_OWNER, mark.version, err);
     if (err->kind != DC_NOT_FOUND)
         return -1;
@@ -139,7 +139,7 @@ static int lock_marker(const struct dc_store_directory *f, struct dc_err *err)
     return 0;
 }
 
-int dc_lock_chain(const struct dc_store_directory *f, const struct dc_chain_index *index,
+int dc_lock_chain(const struct dc_store_prefix *f, const struct dc_chain_index *index,
                   struct dc_err *err)
 {
     if (f->lock.until_s == 0)
@@ -147,12 +147,12 @@ int dc_lock_chain(const struct dc_store_directory *f, const struct dc_chain_inde
     for (unsigned i = 0; i < index->n_objects; i++) {
         const struct dc_chain_object *o = &index->objects[i];
         const char *name;
-        const struct dc_store_directory there = dc_directory_locate(f, o->reference, &name);
+        const struct dc_store_prefix there = dc_prefix_locate(f, o->reference, &name);
 
         if (!o->version)
             return dc_fail(err, DC_EXISTS, 0,
                            "%s was stored before versioning was enabled for the bucket",
-                           dc_directory_object_path(&there, name));
+                           dc_prefix_object_path(&there, name));
         if (dc_lock_version(&there, name, o->version, err) != 0 ||
             lock_marker(&there, err) != 0)
             return -1;

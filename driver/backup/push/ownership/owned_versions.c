@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * push/ownership/owned_versions.c - locks or permanently deletes the object versions written by
- * a directory's owner.
+ * a prefix's owner.
  */
 #include "push/ownership/owned_versions.h"
 
@@ -29,12 +29,12 @@ static int record_protection(void *arg, const struct dc_object *v, struct dc_err
 {
     struct protection_search *s = arg;
     struct dc_store_call hold =
-        DC_DIRECTORY_CALL(s->of->directory, GET_HOLD, v->name, .version = v->version);
+        DC_PREFIX_CALL(s->of->prefix, GET_HOLD, v->name, .version = v->version);
     struct dc_object_lock lock;
 
     if (!is_own_data(s->of, v))
         return 0;
-    if (dc_lock_read(s->of->directory, v->name, v->version, &lock, err) != 0)
+    if (dc_lock_read(s->of->prefix, v->name, v->version, &lock, err) != 0)
         return -1;
     if (lock.until_s >= dc_store_now(hold.store))
         s->found.until_s = DC_MAX(s->found.until_s, lock.until_s);
@@ -51,7 +51,7 @@ int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protec
 {
     struct protection_search s = {.of = v};
 
-    if (dc_directory_list_versions(v->directory, "", record_protection, &s, err) != 0)
+    if (dc_prefix_list_versions(v->prefix, "", record_protection, &s, err) != 0)
         return -1;
     *ret = s.found;
     return 0;
@@ -61,13 +61,13 @@ static int extend_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     const struct dc_own_versions *of = ((const struct protection_search *)arg)->of;
 
-    return is_own_data(of, v) ? dc_lock_extend(of->directory, v->name, v->version, err) : 0;
+    return is_own_data(of, v) ? dc_lock_extend(of->prefix, v->name, v->version, err) : 0;
 }
 
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err)
 {
-    return dc_directory_list_versions(v->directory, "", extend_lock,
-                                      &(struct protection_search){.of = v}, err);
+    return dc_prefix_list_versions(v->prefix, "", extend_lock,
+                                   &(struct protection_search){.of = v}, err);
 }
 
 struct batch {
@@ -108,7 +108,7 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         struct batch b = {
             .name = name, .last = last, .since_ms = v->since_ms, .takes_markers = markers};
 
-        if (dc_directory_list_versions(v->directory, name, add_to_batch, &b, err) != 0)
+        if (dc_prefix_list_versions(v->prefix, name, add_to_batch, &b, err) != 0)
             return -1;
         *ret_had |= b.has_data;
         /* Keep delete markers that hide another owner's version. */
@@ -123,12 +123,11 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         if (strcmp(before, b.ids[0]) == 0)
             return dc_fail(err, DC_REMOTE, 0,
                            "%s: the store still lists a version that was deleted",
-                           dc_directory_object_path(v->directory, name));
+                           dc_prefix_object_path(v->prefix, name));
         memcpy(before, b.ids[0], sizeof before);
         for (unsigned i = 0; i < b.n; i++)
-            if (dc_store_run(
-                    &DC_DIRECTORY_CALL(v->directory, DELETE, name, .version = b.ids[i]), NULL,
-                    NULL, err) != 0)
+            if (dc_store_run(&DC_PREFIX_CALL(v->prefix, DELETE, name, .version = b.ids[i]),
+                             NULL, NULL, err) != 0)
                 return -1;
     }
 }

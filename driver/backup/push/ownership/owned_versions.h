@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * push/ownership/owned_versions.h - locks or permanently deletes the object versions written by
- * a directory's owner.
+ * a prefix's owner.
  *
  * A version belongs to the owner if the marker lists its name and it is not older than the
- * marker, since the directory may have had another owner before. A locked directory can only be
+ * marker, since the prefix may have had another owner before. A locked prefix can only be
  * reserved if these objects have no versions, so there the name is sufficient.
  */
 #pragma once
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 struct dc_own_versions {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     bool (*is_own)(void *arg, const char *name);
     void *arg;
     int64_t since_ms; /* Older versions, by the store's clock, are not the owner's. */
@@ -26,7 +26,7 @@ struct dc_protection {
 
 int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
                                struct dc_err *err);
-/* Applies the directory's lock to each owned version that does not have a longer one. */
+/* Applies the prefix's lock to each owned version that does not have a longer one. */
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err);
 /*
  * Deletes the owned versions of one object, and its delete markers if no other owner's version

@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 #define FIRST_LINE "decant-owner 1\n"
 #define LAST_LINE  "\nend\n"
@@ -50,9 +50,9 @@ void dc_marker_add_line(struct dc_buf *text, const char *key, const char *value)
         (void)dc_buf_addf(text, "%s%.*s", key, (int)strcspn(value, "\n"), value);
 }
 
-void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directory_owner *ret)
+void dc_marker_parse_owner(const char *mark, const char *name, struct dc_prefix_owner *ret)
 {
-    *ret = (struct dc_directory_owner){0};
+    *ret = (struct dc_prefix_owner){0};
     if (dc_marker_is_complete(mark, FIRST_LINE)) {
         dc_marker_get_value(mark, "\nowner ", ret->owner, sizeof ret->owner);
         dc_marker_get_value(mark, "\nname ", ret->owner_name, sizeof ret->owner_name);
@@ -61,7 +61,7 @@ void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directo
         (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%s", name);
 }
 
-void dc_marker_parse_record(const char *mark, struct dc_directory_record *ret)
+void dc_marker_parse_record(const char *mark, struct dc_prefix_record *ret)
 {
     ret->time_s = dc_marker_get_time(mark, "\ntime ");
     ret->clock_ms = read_number(mark, "\nclock ", INT64_MAX);
@@ -75,7 +75,7 @@ bool dc_marker_has_object(const char *mark, const char *name)
     char line[DC_OWNER_TEXT + sizeof DC_MARKER_OBJECT + 1];
 
     (void)snprintf(line, sizeof line, DC_MARKER_OBJECT "%s\n", name);
-    return dc_directory_is_plain_name(name) && strstr(mark, line);
+    return dc_prefix_is_plain_name(name) && strstr(mark, line);
 }
 
 bool dc_marker_is_deleting(const char *mark)
@@ -89,7 +89,7 @@ void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_n
     dc_marker_add_line(mark, "\nname ", owner_name);
 }
 
-void dc_marker_add_record(struct dc_buf *mark, const struct dc_directory_record *record)
+void dc_marker_add_record(struct dc_buf *mark, const struct dc_prefix_record *record)
 {
     (void)dc_buf_addf(mark, "\ntime %" PRId64, record->time_s);
     if (record->clock_ms > 0)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * push/ownership/owner_marker.h - the ownership marker, which records who owns a backup
- * directory and when the backup started. Does no I/O.
+ * prefix and when the backup started. Does no I/O.
  *
  *   decant-owner 1
  *   owner ID
@@ -37,10 +37,10 @@
 struct dc_buf;
 
 /*
- * The owner of a directory. A reservation succeeded if `owner` is the requester and `obstacle`
+ * The owner of a prefix. A reservation succeeded if `owner` is the requester and `obstacle`
  * is empty.
  */
-struct dc_directory_owner {
+struct dc_prefix_owner {
     char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* Empty if there is no owner. */
     char obstacle[DC_OWNER_TEXT]; /* The name of a conflicting object, or "". */
 };
@@ -49,7 +49,7 @@ struct dc_directory_owner {
  * Backup metadata that is stored in the marker so that it survives copying the bucket. Zeroed
  * if absent.
  */
-struct dc_directory_record {
+struct dc_prefix_record {
     int64_t time_s;
     int64_t clock_ms; /* The writer's own time, which orders pushes within a second; or 0. */
     char zone[65], since[DC_OWNER_TEXT], indications[200];
@@ -59,14 +59,14 @@ struct dc_directory_record {
  * Parses the owner from the marker stored as `name`. A truncated or newer-format marker has no
  * owner, and is reported as a conflicting object.
  */
-void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directory_owner *ret);
-void dc_marker_parse_record(const char *mark, struct dc_directory_record *ret);
+void dc_marker_parse_owner(const char *mark, const char *name, struct dc_prefix_owner *ret);
+void dc_marker_parse_record(const char *mark, struct dc_prefix_record *ret);
 bool dc_marker_has_object(const char *mark, const char *name);
 bool dc_marker_is_deleting(const char *mark);
 
 /* To build a marker, call these in order, adding the object lines after dc_marker_begin(). */
 void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_name);
-void dc_marker_add_record(struct dc_buf *mark, const struct dc_directory_record *record);
+void dc_marker_add_record(struct dc_buf *mark, const struct dc_prefix_record *record);
 int dc_marker_end(struct dc_buf *mark, struct dc_err *err);
 
 /* --- Helpers for any text in this format. A key has the form "\nWORD ". --- */

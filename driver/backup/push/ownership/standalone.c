@@ -34,7 +34,7 @@ static int get_volume_len(const char *name)
 }
 
 /* Builds the name of the pushed volume's object with the given extension. Returns ret. */
-static const char *name_object(const struct dc_store_directory *f, const char *ending,
+static const char *name_object(const struct dc_store_prefix *f, const char *ending,
                                char ret[NAME_SIZE])
 {
     (void)snprintf(ret, NAME_SIZE, "%.*s%s", get_volume_len(f->store->name), f->store->name,
@@ -73,13 +73,13 @@ int dc_standalone_identify_source(const char *path, const char *id,
     return 0;
 }
 
-static char *resolve_sibling(const struct dc_store_directory *f, const char *name)
+static char *resolve_sibling(const struct dc_store_prefix *f, const char *name)
 {
     return dc_store_resolve_links(
         &(struct dc_store_call){.store = f->store, .directory = "../", .name = name});
 }
 
-const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const char *since,
+const char *dc_standalone_resolve_base(const struct dc_store_prefix *f, const char *since,
                                        char buffer[DC_CHAIN_NAME + 1], struct dc_err *why_not)
 {
     dc_autofree char *real =
@@ -101,7 +101,7 @@ const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const
 /* --- Backups that need the target --- */
 
 struct dependant_search {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     char index[NAME_SIZE];
     /* The target directory as other indexes reference it, such as "../monday/". */
     char path[NAME_SIZE];
@@ -119,7 +119,7 @@ static bool references_target(const struct dependant_search *s, const char *text
     for (const char *at = text; (at = strstr(at, "../"));) {
         at += strlen("../");
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "/"), at);
-        dc_autofree char *real = resolve_sibling(s->directory, name);
+        dc_autofree char *real = resolve_sibling(s->prefix, name);
 
         (void)snprintf(name, sizeof name, "../%s/", real ? real : "");
         if (strcmp(name, s->path) == 0)
@@ -130,13 +130,13 @@ static bool references_target(const struct dependant_search *s, const char *text
 
 /* Returns whether o is the object `name` of another directory, and sets *ret to that. */
 static bool locate_neighbour(const struct dependant_search *s, const struct dc_object *o,
-                             const char *name, struct dc_store_directory *ret)
+                             const char *name, struct dc_store_prefix *ret)
 {
     const char *slash = strchr(o->name, '/');
 
     if (!slash || strcmp(slash + 1, name) != 0)
         return false;
-    *ret = *s->directory;
+    *ret = *s->prefix;
     (void)snprintf(ret->path, sizeof ret->path, "../%.*s/", (int)(slash - o->name), o->name);
     return strcmp(ret->path, s->path) != 0;
 }
@@ -149,16 +149,16 @@ static bool locate_neighbour(const struct dependant_search *s, const struct dc_o
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct dependant_search *s = arg;
-    struct dc_store_directory there;
+    struct dc_store_prefix there;
     dc_autofree char *index = NULL, *etags = NULL;
     char name[NAME_SIZE];
 
     if (!locate_neighbour(s, o, s->index, &there))
         return 0;
     /* If the index is encrypted, read its ETag list instead. */
-    if (dc_directory_read(&there, s->index, &index, err) != 0 ||
+    if (dc_prefix_read(&there, s->index, &index, err) != 0 ||
         (!dc_starts_with(index, "decant-chain ") &&
-         dc_directory_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
+         dc_prefix_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
              0) ||
         dc_pending_resolve(&there, s->index, etags, err) != 0)
         return -1;
@@ -167,7 +167,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
                    "directory, and delete old backups with decant backups prune",
-                   dc_directory_object_path(s->directory, s->directory->store->name),
+                   dc_prefix_object_path(s->prefix, s->prefix->store->name),
                    (int)strcspn(o->name, "/"), o->name);
 }
 
@@ -175,28 +175,28 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
 static int check_etag_list(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct dependant_search *s = arg;
-    struct dc_store_directory there;
+    struct dc_store_prefix there;
     dc_autofree char *etags = NULL;
     char name[NAME_SIZE];
 
-    if (!locate_neighbour(s, o, name_object(s->directory, DC_BACKUP_ETAGS, name), &there))
+    if (!locate_neighbour(s, o, name_object(s->prefix, DC_BACKUP_ETAGS, name), &there))
         return 0;
-    if (dc_directory_read(&there, name, &etags, err) != 0)
+    if (dc_prefix_read(&there, name, &etags, err) != 0)
         return -1;
     return references_target(s, etags) ? dc_fail(err, DC_EXISTS, 0, "%s needs it", o->name) : 0;
 }
 
 static int check_neighbours(struct dependant_search *s, dc_object_fn *check, struct dc_err *err)
 {
-    struct dc_store *store = s->directory->store;
+    struct dc_store *store = s->prefix->store;
     const char *path = store->path + store->bucket_len;
-    const struct dc_store_directory parent = {.store = store, .path = "../"};
+    const struct dc_store_prefix parent = {.store = store, .path = "../"};
 
     if (!path[0]) /* No index can reference the root of a bucket. */
         return 0;
     const char *slash = memrchr(path, '/', strlen(path) - 1);
     (void)snprintf(s->path, sizeof s->path, "../%s", slash ? slash + 1 : path);
-    if (dc_store_run(&DC_DIRECTORY_CALL(&parent, LIST, "", .deep = true, .levels = 1), check, s,
+    if (dc_store_run(&DC_PREFIX_CALL(&parent, LIST, "", .deep = true, .levels = 1), check, s,
                      err) == 0)
         return 0;
     return err->kind == DC_EXISTS
@@ -204,22 +204,22 @@ static int check_neighbours(struct dependant_search *s, dc_object_fn *check, str
                : dc_wrap(err, "the target exists, and other backups may depend on it");
 }
 
-static int check_hold(const struct dc_store_directory *f, struct dc_err *err)
+static int check_hold(const struct dc_store_prefix *f, struct dc_err *err)
 {
     bool is_held;
 
-    if (dc_directory_has_object(f, DC_BACKUP_HOLD, &is_held, err) != 0)
+    if (dc_prefix_has_object(f, DC_BACKUP_HOLD, &is_held, err) != 0)
         return -1;
     if (!is_held)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because the backup is on hold. Push to a new "
                    "directory, or delete its " DC_BACKUP_HOLD,
-                   dc_directory_object_path(f, f->store->name));
+                   dc_prefix_object_path(f, f->store->name));
 }
 
 /* Fails if a later release wrote `text`, the contents of the object `name` or NULL (I32). */
-static int check_format(const struct dc_store_directory *f, const char *name, const char *text,
+static int check_format(const struct dc_store_prefix *f, const char *name, const char *text,
                         struct dc_err *err)
 {
     if (!text || !dc_is_newer_format(text))
@@ -227,17 +227,17 @@ static int check_format(const struct dc_store_directory *f, const char *name, co
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because a later version of Decant wrote it. Push to "
                    "a new directory",
-                   dc_directory_object_path(f, name));
+                   dc_prefix_object_path(f, name));
 }
 
 /* Reads the volume's marker into *ret, which stays NULL if there is none. */
-static int read_marker(const struct dc_store_directory *f, char **ret, struct dc_err *err)
+static int read_marker(const struct dc_store_prefix *f, char **ret, struct dc_err *err)
 {
     char name[NAME_SIZE];
     bool exists;
 
-    if (dc_directory_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &exists, err) != 0 ||
-        (exists && dc_directory_read(f, name, ret, err) != 0))
+    if (dc_prefix_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &exists, err) != 0 ||
+        (exists && dc_prefix_read(f, name, ret, err) != 0))
         return -1;
     return check_format(f, name, *ret, err);
 }
@@ -246,13 +246,13 @@ static int read_marker(const struct dc_store_directory *f, char **ret, struct dc
  * Checks a single object that is named like the data of the chain `index`. The chain also
  * overwrites and deletes the missing objects that its marker lists.
  */
-static int check_single_object(const struct dc_store_directory *f, const char *index,
+static int check_single_object(const struct dc_store_prefix *f, const char *index,
                                struct dc_err *err)
 {
     dc_autofree char *marker = NULL;
     bool exists;
 
-    if (dc_directory_has_object(f, f->store->name, &exists, err) != 0 ||
+    if (dc_prefix_has_object(f, f->store->name, &exists, err) != 0 ||
         read_marker(f, &marker, err) != 0)
         return -1;
     if (!exists && !(marker && dc_marker_has_object(marker, f->store->name)))
@@ -260,10 +260,10 @@ static int check_single_object(const struct dc_store_directory *f, const char *i
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because the complete backup %s depends on it. Use "
                    "another name",
-                   dc_directory_object_path(f, f->store->name), index);
+                   dc_prefix_object_path(f, f->store->name), index);
 }
 
-static int check_reserved_name(const struct dc_store_directory *f, struct dc_err *err)
+static int check_reserved_name(const struct dc_store_prefix *f, struct dc_err *err)
 {
     static const char *const endings[] = {(DC_CHAIN_SECOND DC_CHAIN_ENDING),
                                           DC_CHAIN_TABLE,
@@ -276,15 +276,15 @@ static int check_reserved_name(const struct dc_store_directory *f, struct dc_err
         if (dc_ends_with(f->store->name, endings[i]))
             return dc_fail(err, DC_PRECONDITION, 0,
                            "%s: %s is reserved for the objects of backups. Use another name",
-                           dc_directory_object_path(f, f->store->name), endings[i]);
+                           dc_prefix_object_path(f, f->store->name), endings[i]);
     return 0;
 }
 
-int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
+int dc_standalone_check_target(const struct dc_store_prefix *f, bool *ret_replaces,
                                struct dc_err *err)
 {
     const bool is_chain = dc_ends_with(f->store->name, DC_CHAIN_ENDING);
-    struct dependant_search s = {.directory = f};
+    struct dependant_search s = {.prefix = f};
     dc_autofree char *index = NULL;
     char name[NAME_SIZE];
     bool exists = false;
@@ -294,29 +294,28 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
         return -1;
     if (get_volume_len(f->store->name) == 0)
         return 0;
-    if (dc_directory_has_object(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces,
-                                err) != 0)
+    if (dc_prefix_has_object(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces, err) !=
+        0)
         return -1;
     if (!is_chain && *ret_replaces)
         return check_single_object(f, s.index, err);
     /* Later backups need the blocks even if their index is lost. */
     if (!*ret_replaces &&
-        dc_directory_has_object(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
+        dc_prefix_has_object(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
         return -1;
     if (!*ret_replaces && !exists)
         return 0;
     if (check_hold(f, err) != 0 ||
-        (*ret_replaces && dc_directory_read(f, s.index, &index, err) != 0) ||
+        (*ret_replaces && dc_prefix_read(f, s.index, &index, err) != 0) ||
         check_format(f, s.index, index, err) != 0)
         return -1;
     return check_neighbours(&s, check_neighbour, err);
 }
 
-int dc_standalone_find_late_dependant(const struct dc_store_directory *f, bool *ret,
+int dc_standalone_find_late_dependant(const struct dc_store_prefix *f, bool *ret,
                                       struct dc_err *err)
 {
-    *ret =
-        check_neighbours(&(struct dependant_search){.directory = f}, check_etag_list, err) != 0;
+    *ret = check_neighbours(&(struct dependant_search){.prefix = f}, check_etag_list, err) != 0;
     if (*ret && err->kind != DC_EXISTS)
         return -1;
     dc_err_clear(err);
@@ -339,7 +338,7 @@ static bool is_name_for_replacement(const char *name, const char *data)
 static void add_objects(const struct dc_push_marker *m, struct dc_buf *text)
 {
     static const char *const stems[] = {"", DC_CHAIN_SECOND};
-    const struct dc_store_directory *f = m->directory;
+    const struct dc_store_prefix *f = m->prefix;
     char ending[32], name[NAME_SIZE];
 
     dc_marker_add_line(text, DC_MARKER_OBJECT, f->store->name);
@@ -358,8 +357,8 @@ static void add_objects(const struct dc_push_marker *m, struct dc_buf *text)
     dc_marker_add_line(text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
 }
 
-static void begin_marker(const struct dc_push_marker *m,
-                         const struct dc_directory_record *record, struct dc_buf *ret)
+static void begin_marker(const struct dc_push_marker *m, const struct dc_prefix_record *record,
+                         struct dc_buf *ret)
 {
     dc_buf_free(ret);
     *ret = DC_BUF(DC_MARKER_MAX);
@@ -371,7 +370,7 @@ static void begin_marker(const struct dc_push_marker *m,
 /* Sets m->current. A backup without a marker has the date of its index. */
 static int describe_old_backup(struct dc_push_marker *m, struct dc_err *err)
 {
-    const struct dc_directory_record record = {.time_s = m->old->index.modified_ms / 1000};
+    const struct dc_prefix_record record = {.time_s = m->old->index.modified_ms / 1000};
     dc_autobuf struct dc_buf text = {0};
 
     if (!m->earlier) {
@@ -382,7 +381,7 @@ static int describe_old_backup(struct dc_push_marker *m, struct dc_err *err)
     m->current = strdup(m->earlier ? m->earlier : text.data);
     if (!m->current)
         return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
-    return dc_pending_resolve(m->directory, m->directory->store->name, m->current, err);
+    return dc_pending_resolve(m->prefix, m->prefix->store->name, m->current, err);
 }
 
 static int write_marker(const struct dc_push_marker *m, const char *next_id, struct dc_err *err)
@@ -391,17 +390,17 @@ static int write_marker(const struct dc_push_marker *m, const char *next_id, str
 
     if (m->is_owned)
         return 0;
-    (void)name_object(m->directory, DC_BACKUP_PUSH, name);
+    (void)name_object(m->prefix, DC_BACKUP_PUSH, name);
     if (next_id)
-        return dc_pending_write(m->directory, name, m->current, next_id, m->text.data, err);
-    return dc_put_text(m->directory, &m->text, &(struct dc_written_object){.name = name}, err);
+        return dc_pending_write(m->prefix, name, m->current, next_id, m->text.data, err);
+    return dc_put_text(m->prefix, &m->text, &(struct dc_written_object){.name = name}, err);
 }
 
 static int date_and_write_marker(struct dc_push_marker *m, const char *next_id,
                                  struct dc_err *err)
 {
-    struct dc_directory_record record = {.time_s = dc_store_now(m->directory->store),
-                                         .clock_ms = dc_clock_wall_ms()};
+    struct dc_prefix_record record = {.time_s = dc_store_now(m->prefix->store),
+                                      .clock_ms = dc_clock_wall_ms()};
 
     (void)snprintf(record.since, sizeof record.since, "%s", m->since ? m->since : "");
     begin_marker(m, &record, &m->text);
@@ -413,8 +412,8 @@ static int date_and_write_marker(struct dc_push_marker *m, const char *next_id,
 
 int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err)
 {
-    if (dc_directory_has_object(m->directory, DC_BACKUP_OWNER, &m->is_owned, err) != 0 ||
-        (!m->is_owned && read_marker(m->directory, &m->earlier, err) != 0) ||
+    if (dc_prefix_has_object(m->prefix, DC_BACKUP_OWNER, &m->is_owned, err) != 0 ||
+        (!m->is_owned && read_marker(m->prefix, &m->earlier, err) != 0) ||
         (m->old->exists && describe_old_backup(m, err) != 0))
         return -1;
     (void)snprintf(m->run, sizeof m->run, "%08x%08x", arc4random(), arc4random());
@@ -428,13 +427,13 @@ int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err)
 
     if (!m->run[0] || m->is_owned)
         return 0;
-    if (read_marker(m->directory, &stored, err) != 0)
+    if (read_marker(m->prefix, &stored, err) != 0)
         return -1;
     if (!stored || strstr(stored, m->run))
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s: another push to it has started, and takes over. Run only one at a time",
-                   dc_directory_object_path(m->directory, m->directory->store->name));
+                   dc_prefix_object_path(m->prefix, m->prefix->store->name));
 }
 
 int dc_push_marker_prepare(struct dc_push_marker *m, const char *index_id, struct dc_err *err)

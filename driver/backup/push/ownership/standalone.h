@@ -7,7 +7,7 @@
 
 #include "chain/names.h"
 #include "push/replacement.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 
 /* Marker key whose value is "files" or "disk". */
 #define DC_MARKER_CONTENT "\ncontent "
@@ -28,7 +28,7 @@ int dc_standalone_identify_source(const char *path, const char *id,
  * Returns the real name of the base backup `since`, which may be a symbolic link that moves
  * later. Returns NULL and sets `why_not` if an index cannot reference the link's target.
  */
-const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const char *since,
+const char *dc_standalone_resolve_base(const struct dc_store_prefix *f, const char *since,
                                        char buffer[DC_CHAIN_NAME + 1], struct dc_err *why_not);
 
 /*
@@ -36,14 +36,14 @@ const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const
  * is on hold or a backup depends on it. *ret_replaces is whether the volume already has an
  * index in f.
  */
-int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
+int dc_standalone_check_target(const struct dc_store_prefix *f, bool *ret_replaces,
                                struct dc_err *err);
 
 /*
  * After the index at the store's URL was replaced, sets *ret if a push that overlapped may have
  * taken the old backup as its base.
  */
-int dc_standalone_find_late_dependant(const struct dc_store_directory *f, bool *ret,
+int dc_standalone_find_late_dependant(const struct dc_store_prefix *f, bool *ret,
                                       struct dc_err *err);
 
 /*
@@ -53,7 +53,7 @@ int dc_standalone_find_late_dependant(const struct dc_store_directory *f, bool *
  * and publishes its data and its index only while it finds that ID there.
  */
 struct dc_push_marker {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     const struct dc_replaced_backup *old;
     const char *data;  /* The name of the new data object. */
     const char *since; /* The base backup, or NULL. */

@@ -235,7 +235,7 @@ static int prune_catalogue(struct prune *p, struct dc_err *err)
     struct backups_store *store = &p->store;
     struct dc_catalogue *c = &store->catalogue;
 
-    p->links = dc_store_list_links(&DC_DIRECTORY_CALL(&c->top, LIST, ""));
+    p->links = dc_store_list_links(&DC_PREFIX_CALL(&c->top, LIST, ""));
     p->keeping.now_s = dc_store_now(store->objects);
     p->keeping.assumes_verified = store->settings->dry_run;
     if (backups_check_one_schedule(store, err) != 0 || dc_catalogue_read_all(c, err) != 0 ||

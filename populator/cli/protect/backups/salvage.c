@@ -73,14 +73,14 @@ static int load_block(struct backups_salvage *s, const struct dc_chain_block *b,
     struct reading r = {.range = {.at = stored.at, .end = stored.end, .take = on_range_data},
                         .block = &s->block};
     const char *name = o->reference;
-    const struct dc_store_directory there =
+    const struct dc_store_prefix there =
         dc_chain_is_name(name)
-            ? s->directory
-            : dc_directory_locate(&s->directory, o->reference + strlen("../"), &name);
+            ? s->prefix
+            : dc_prefix_locate(&s->prefix, o->reference + strlen("../"), &name);
 
     if ((is_sealed &&
          dc_age_reader_new_range(&o->payload, o->size, plain, &r.reader, err) != 0) ||
-        dc_directory_read_range(&there, name, NULL, &r.range, err) != 0)
+        dc_prefix_read_range(&there, name, NULL, &r.range, err) != 0)
         return -1;
     if (s->block.len != b->len)
         return dc_fail(err, DC_CORRUPT, 0, "it ends too early");
@@ -206,10 +206,10 @@ int backups_salvage_open(struct backups_store *store, const struct dc_backup *b,
     char name[DC_CHAIN_NAME + sizeof DC_CHAIN_ENDING];
 
     *ret = (struct backups_salvage){.store = store,
-                                    .directory = dc_catalogue_directory(&store->catalogue, b),
+                                    .prefix = dc_catalogue_prefix(&store->catalogue, b),
                                     .block = DC_BUF(BLOCK_MAX)};
     (void)snprintf(name, sizeof name, "%s" DC_CHAIN_ENDING, volume);
-    if (dc_directory_read_range(&ret->directory, name, NULL, &r.range, err) == 0 &&
+    if (dc_prefix_read_range(&ret->prefix, name, NULL, &r.range, err) == 0 &&
         dc_chain_parse_end(&r.parser, err) == 0)
         return 0;
     return dc_wrap(err, "nothing can be salvaged without %s", name);

@@ -17,7 +17,7 @@ struct backups_salvage {
     /* Supplies the compressed blocks of the current run. Must be the first member. */
     struct dc_stage blocks;
     struct backups_store *store;
-    struct dc_store_directory directory;
+    struct dc_store_prefix prefix;
     struct dc_chain_index index;
     size_t next, lost; /* Index of the next block, and number of damaged blocks so far. */
     struct dc_buf block;

@@ -241,7 +241,7 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
     dc_store_close(&store->objects);
     if (dc_store_open(&access, &store->objects, err) != 0)
         return -1;
-    struct dc_store_directory top = dc_store_get_directory(store->objects);
+    struct dc_store_prefix top = dc_store_get_prefix(store->objects);
     top.reads_oldest_version = store->settings->oldest_versions;
     store->objects->is_read_only |= top.reads_oldest_version;
     dc_catalogue_done(&store->catalogue);
@@ -519,15 +519,15 @@ const char *backups_get_version_query(const struct backups_store *store, const j
 static int add_pushed_volume(const struct backups_store *store, const struct dc_backup *b,
                              const char *name, json_t *volumes, struct dc_err *err)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&store->catalogue, b);
     char marker[DC_OWNER_TEXT], index[DC_OWNER_TEXT];
     dc_autofree char *text = NULL;
 
     (void)snprintf(marker, sizeof marker, "%s" DC_BACKUP_PUSH, name);
     (void)snprintf(index, sizeof index, "%s" DC_CHAIN_ENDING, name);
     if (json_object_get(b->objects, marker) &&
-        (dc_directory_read(&directory, marker, &text, err) != 0 ||
-         dc_pending_resolve(&directory, index, text, err) != 0))
+        (dc_prefix_read(&prefix, marker, &text, err) != 0 ||
+         dc_pending_resolve(&prefix, index, text, err) != 0))
         return -1;
     const bool is_disk = text && strstr(text, DC_MARKER_CONTENT "disk\n");
     json_t *volume =

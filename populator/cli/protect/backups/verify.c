@@ -65,7 +65,7 @@ bool backups_has_failed_verify(const struct dc_backup *b)
 static void record_result(struct backups_store *store, struct dc_backup *b,
                           const struct dc_err *damage)
 {
-    const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(&store->catalogue, b);
     const int64_t now_s = dc_store_now(store->objects);
     struct dc_drill_file *v = &b->drill;
     struct dc_err err = {0};
@@ -78,7 +78,7 @@ static void record_result(struct backups_store *store, struct dc_backup *b,
     if (damage->kind != DC_OK)
         (void)snprintf(v->damage, sizeof v->damage, DAMAGE_PREFIX "%.270s", damage->msg);
     if (b->owner.owner[0] && !store->settings->oldest_versions &&
-        dc_drill_file_write(&directory, v, &err) != 0)
+        dc_drill_file_write(&prefix, v, &err) != 0)
         copy_print_line(stderr,
                         "decant backups %s: warning: the result for %s could not be recorded "
                         "in the bucket: %s",

@@ -409,7 +409,7 @@ static void refuse_url(const struct dc_view *v, const json_t *export,
             "%.220s there",
             owner_name[0] ? owner_name : "writer", format_marker_name(export, mark));
     s->url = DC_EX_URL_UNKNOWN;
-    dc_ex_record_failure(&s->failure, v, DC_EX_DIRECTORY_TAKEN, text);
+    dc_ex_record_failure(&s->failure, v, DC_EX_PREFIX_TAKEN, text);
 }
 
 /*
@@ -445,7 +445,7 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
         dc_ex_forget_failure(&s->failure);
     }
     if (!is) {
-        if (strcmp(s->failure.reason, DC_EX_DIRECTORY_TAKEN) != 0)
+        if (strcmp(s->failure.reason, DC_EX_PREFIX_TAKEN) != 0)
             explain_destination_error(export, &s->failure);
         return;
     }

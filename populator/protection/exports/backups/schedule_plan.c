@@ -31,7 +31,7 @@ enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
         dc_json_text_is(ready, "reason", "Starting"))
         return DC_EX_CHILD_WORKS;
     /* The prefix may contain this export's own backup, which an earlier listing had missed. */
-    if (dc_json_text_is(ready, "reason", DC_EX_DIRECTORY_TAKEN))
+    if (dc_json_text_is(ready, "reason", DC_EX_PREFIX_TAKEN))
         return dc_json_find(dc_json_at(export, "status.snapshots"), "name",
                             dc_ex_source_name(child))
                    ? DC_EX_CHILD_DONE
@@ -106,7 +106,7 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
         dc_plan_condition(&p->condition, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
         dc_plan_condition(
-            &p->condition, false, DC_EX_DIRECTORY_TAKEN,
+            &p->condition, false, DC_EX_PREFIX_TAKEN,
             "snapshot %s is skipped, and the next one is tried. This concerns only "
             "the prefix with that snapshot's name: %s",
             o->storing, o->message);

@@ -130,7 +130,7 @@ enum dc_ex_action {
     DC_EX_MAKE_TOKEN,
     /* Only for exports with a destination. */
     DC_EX_READ_CREDENTIALS,
-    DC_EX_RESERVE_DIRECTORY,
+    DC_EX_RESERVE_PREFIX,
     DC_EX_STORE_MANIFESTS,
 };
 

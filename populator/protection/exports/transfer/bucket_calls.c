@@ -35,7 +35,7 @@ const char *dc_ex_push_reason(const char *reason)
     static const char *const words[][2] = {{"InvalidSource", "InvalidDestination"},
                                            {"SourceNotFound", "DestinationNotFound"},
                                            {"SourceUnreachable", "DestinationUnreachable"},
-                                           {"AlreadyExists", DC_EX_DIRECTORY_TAKEN}};
+                                           {"AlreadyExists", DC_EX_PREFIX_TAKEN}};
 
     for (size_t i = 0; i < DC_LEN(words); i++)
         if (strcmp(reason, words[i][0]) == 0)

@@ -9,7 +9,7 @@
  * A backup's prefix belongs permanently to the VolumeExport that first writes an owner marker
  * there; for a scheduled backup, that is the parent export. Only this marker protects against
  * overwriting. The agents manage markers: see
- * driver/backup/push/ownership/directory_ownership.h.
+ * driver/backup/push/ownership/prefix_ownership.h.
  */
 #pragma once
 #include "base/text/buf.h"
@@ -17,7 +17,7 @@
 #include "shared/source_spec/source_spec.h"
 
 /* The condition reason when the destination prefix is already in use. */
-#define DC_EX_DIRECTORY_TAKEN "FolderTaken"
+#define DC_EX_PREFIX_TAKEN "FolderTaken"
 #define DC_EX_AGENT_OUTDATED                                                                  \
     "waiting for a decant-node agent of the controller's version: finish the upgrade of the " \
     "decant-node DaemonSet"

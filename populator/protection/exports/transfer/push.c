@@ -25,13 +25,13 @@
  * Uploading the volumes can take hours, so ownership of the prefix is checked again before
  * storing the manifests.
  */
-enum prefix_reservation { DIRECTORY_UNKNOWN, DIRECTORY_FOR_VOLUMES, DIRECTORY_FOR_MANIFESTS };
+enum prefix_reservation { PREFIX_UNKNOWN, PREFIX_FOR_VOLUMES, PREFIX_FOR_MANIFESTS };
 
 struct push_state {
     struct dc_ex_memories volumes; /* Must be the first member. */
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
-    enum prefix_reservation directory;
+    enum prefix_reservation reservation;
     int64_t complete_s; /* When the manifests were stored, or 0. */
     unsigned losses;    /* The verdict in the manifests. */
     struct dc_ex_application application;
@@ -50,7 +50,7 @@ static void defer_prefix_reservation(struct dc_ex_export *x)
         copies =
             copies || (!x->volumes[i].observed.bound && x->volumes[i].observed.stored_s == 0);
     for (unsigned i = 0; copies && i < x->n; i++)
-        if (x->volumes[i].plan.action == DC_EX_RESERVE_DIRECTORY)
+        if (x->volumes[i].plan.action == DC_EX_RESERVE_PREFIX)
             x->volumes[i].plan.action = DC_EX_NO_ACTION;
 }
 
@@ -398,7 +398,7 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
     /* After a failure, reload the credentials and check again who owns the prefix. */
     if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
         s->bucket.has_credentials = false;
-        s->directory = DIRECTORY_UNKNOWN;
+        s->reservation = PREFIX_UNKNOWN;
     }
 }
 
@@ -461,8 +461,7 @@ static void reserve_prefix(struct dc_view *v, const json_t *export, struct push_
 
 static void record_prefix_reserved(const json_t *export, struct push_state *s)
 {
-    s->directory =
-        dc_ex_is_all_stored(export) ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES;
+    s->reservation = dc_ex_is_all_stored(export) ? PREFIX_FOR_MANIFESTS : PREFIX_FOR_VOLUMES;
     /*
      * Keep the failure count for the backoff, since the upload itself may be what keeps
      * failing.
@@ -470,7 +469,7 @@ static void record_prefix_reserved(const json_t *export, struct push_state *s)
     for (unsigned i = 0; i < s->volumes.n; i++) {
         struct dc_ex_failure *failure = &s->volumes.all[i].failure;
 
-        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_DIRECTORY_TAKEN) == 0)
+        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_PREFIX_TAKEN) == 0)
             failure->reason[0] = '\0';
     }
 }
@@ -493,7 +492,7 @@ static void report_prefix_taken(const struct dc_view *v, const json_t *export,
                    "the prefix in the bucket %s. Create a VolumeExport with another url; or, "
                    "if nobody uses that prefix, delete all its objects%s",
                    why, dc_ex_locked_until(export) > 0 ? " with their versions" : "");
-    dc_ex_record_failure(failure, v, DC_EX_DIRECTORY_TAKEN, text);
+    dc_ex_record_failure(failure, v, DC_EX_PREFIX_TAKEN, text);
 }
 
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
@@ -502,14 +501,14 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
     const Decant__V1alpha1__ReserveFolderResponse *is =
         (const void *)dc_ex_get_agent_reply(v, &s->bucket, failure);
 
-    s->directory = DIRECTORY_UNKNOWN;
+    s->reservation = PREFIX_UNKNOWN;
     if (!is)
         return;
     const bool is_own = strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0;
     if (is_own && !is->obstacle[0])
         record_prefix_reserved(export, s);
     else if (is_own && dc_backup_is_manifests(is->obstacle))
-        dc_ex_record_failure(failure, v, DC_EX_DIRECTORY_TAKEN,
+        dc_ex_record_failure(failure, v, DC_EX_PREFIX_TAKEN,
                              "the bucket already has a complete backup of this snapshot, which "
                              "is never overwritten");
     else
@@ -581,7 +580,7 @@ static void handle_existing_manifests(struct dc_view *v, const json_t *export,
         complete_backup(v, s, failure);
         return;
     }
-    s->directory = DIRECTORY_UNKNOWN;
+    s->reservation = PREFIX_UNKNOWN;
     if (reply)
         report_prefix_taken(v, export, "", DC_BACKUP_MANIFESTS, failure);
 }
@@ -600,7 +599,7 @@ static void handle_manifests_response(struct dc_view *v, struct push_state *s,
          * is tried.
          */
         if (s->bucket.outdated == 0)
-            s->directory = DIRECTORY_UNKNOWN;
+            s->reservation = PREFIX_UNKNOWN;
         return;
     }
     complete_backup(v, s, failure);
@@ -641,8 +640,8 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
         p.has_reader = p.has_reader || x->volumes[i].reader.state != DC_READER_NONE;
     }
     if (p.is_workload) {
-        p.needs_directory =
-            s->directory < (p.all_stored ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES);
+        p.needs_prefix =
+            s->reservation < (p.all_stored ? PREFIX_FOR_MANIFESTS : PREFIX_FOR_VOLUMES);
         p.missing = json_string_value(
             json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
         p.complete_s = dc_time_s(export, "status.push.completionTime");
@@ -665,7 +664,7 @@ static void apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volu
 
     if (action == DC_EX_READ_CREDENTIALS)
         dc_ex_read_credentials(x->view, x->object, &s->bucket, failure, out);
-    else if (action == DC_EX_RESERVE_DIRECTORY)
+    else if (action == DC_EX_RESERVE_PREFIX)
         reserve_prefix(x->view, x->object, s, failure, out);
     else if (action == DC_EX_START)
         start_transfer(x, volume, s, out);

@@ -19,12 +19,12 @@ struct dc_ex_pushing {
 
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */
     bool is_workload;
-    bool needs_directory; /* Ownership of the prefix has yet to be confirmed. */
-    bool all_stored;      /* The status shows every volume as uploaded. */
-    const char *missing;  /* A PVC that the snapshot lacks, or NULL. */
-    int64_t complete_s;   /* When the manifests were stored, or 0. */
-    json_t *left_out;     /* The objects omitted from the manifests (borrowed). */
-    unsigned losses;      /* The verdict in the stored manifests; see chain/losses.h. */
+    bool needs_prefix;   /* Ownership of the prefix has yet to be confirmed. */
+    bool all_stored;     /* The status shows every volume as uploaded. */
+    const char *missing; /* A PVC that the snapshot lacks, or NULL. */
+    int64_t complete_s;  /* When the manifests were stored, or 0. */
+    json_t *left_out;    /* The objects omitted from the manifests (borrowed). */
+    unsigned losses;     /* The verdict in the stored manifests; see chain/losses.h. */
 };
 
 /*

@@ -47,9 +47,9 @@ static bool waits_for_credentials(const struct dc_ex_observed *o, const struct d
 static bool waits_for_destination(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                                   struct dc_ex_plan *plan)
 {
-    if (!p->needs_directory)
+    if (!p->needs_prefix)
         return waits_for_credentials(o, p, plan);
-    if (strcmp(o->failure, DC_EX_DIRECTORY_TAKEN) == 0)
+    if (strcmp(o->failure, DC_EX_PREFIX_TAKEN) == 0)
         dc_ex_plan_release(o, plan);
     if (dc_ex_waits_for_retry(o, plan) || waits_for_credentials(o, p, plan))
         return true;
@@ -58,7 +58,7 @@ static bool waits_for_destination(const struct dc_ex_observed *o, const struct d
     else
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
                           "the prefix is being reserved in the bucket");
-    plan->action = DC_EX_RESERVE_DIRECTORY;
+    plan->action = DC_EX_RESERVE_PREFIX;
     return true;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/store_directory.c - stats, reads, lists and deletes the objects under one prefix. */
-#include "push/store_directory.h"
+/* push/store_prefix.c - stats, reads, lists and deletes the objects under one prefix. */
+#include "push/store_prefix.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,18 +11,18 @@
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
-struct dc_store_directory dc_store_get_directory(struct dc_store *store)
+struct dc_store_prefix dc_store_get_prefix(struct dc_store *store)
 {
-    return (struct dc_store_directory){.store = store,
-                                       .key = store->access.spec->key,
-                                       .reads_oldest_version = store->reads_oldest_version};
+    return (struct dc_store_prefix){.store = store,
+                                    .key = store->access.spec->key,
+                                    .reads_oldest_version = store->reads_oldest_version};
 }
 
-struct dc_store_directory dc_directory_locate(const struct dc_store_directory *f,
-                                              const char *reference, const char **ret_name)
+struct dc_store_prefix dc_prefix_locate(const struct dc_store_prefix *f, const char *reference,
+                                        const char **ret_name)
 {
     const char *slash = strrchr(reference, '/');
-    struct dc_store_directory there = *f;
+    struct dc_store_prefix there = *f;
 
     *ret_name = slash ? slash + 1 : reference;
     (void)snprintf(there.path, sizeof there.path, "%.*s", (int)(*ret_name - reference),
@@ -30,12 +30,12 @@ struct dc_store_directory dc_directory_locate(const struct dc_store_directory *f
     return there;
 }
 
-bool dc_directory_is_plain_name(const char *name)
+bool dc_prefix_is_plain_name(const char *name)
 {
     return name[strspn(name, ".")] && !name[strspn(name, NAME_CHARACTERS)];
 }
 
-bool dc_directory_is_listed_name(const char *name)
+bool dc_prefix_is_listed_name(const char *name)
 {
     bool is_visible = name[0] && name[0] != '.' && strlen(name) <= DC_CHAIN_NAME;
 
@@ -65,10 +65,10 @@ static int scan_version_page(void *arg, const struct dc_object *o, struct dc_err
     return 0;
 }
 
-int dc_directory_find_oldest(const struct dc_store_directory *f, const char *name,
-                             struct dc_object *ret, struct dc_err *err)
+int dc_prefix_find_oldest(const struct dc_store_prefix *f, const char *name,
+                          struct dc_object *ret, struct dc_err *err)
 {
-    struct version_search s = {.call = DC_DIRECTORY_CALL(f, LIST_VERSIONS, name)};
+    struct version_search s = {.call = DC_PREFIX_CALL(f, LIST_VERSIONS, name)};
 
     if (dc_store_run(&s.call, scan_version_page, &s, err) != 0)
         return -1;
@@ -79,23 +79,23 @@ int dc_directory_find_oldest(const struct dc_store_directory *f, const char *nam
     return 0;
 }
 
-int dc_directory_stat_object(const struct dc_store_directory *f, const char *name,
-                             struct dc_object *ret, struct dc_err *err)
+int dc_prefix_stat_object(const struct dc_store_prefix *f, const char *name,
+                          struct dc_object *ret, struct dc_err *err)
 {
-    struct dc_store_call c = DC_DIRECTORY_CALL(f, STAT, name);
+    struct dc_store_call c = DC_PREFIX_CALL(f, STAT, name);
 
     if (f->reads_oldest_version)
-        return dc_directory_find_oldest(f, name, ret, err);
+        return dc_prefix_find_oldest(f, name, ret, err);
     if (dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
     *ret = c.object;
     return 0;
 }
 
-int dc_directory_find_object(const struct dc_store_directory *f, const char *name,
-                             struct dc_object *ret, bool *ret_exists, struct dc_err *err)
+int dc_prefix_find_object(const struct dc_store_prefix *f, const char *name,
+                          struct dc_object *ret, bool *ret_exists, struct dc_err *err)
 {
-    const bool exists = dc_directory_stat_object(f, name, ret, err) == 0;
+    const bool exists = dc_prefix_stat_object(f, name, ret, err) == 0;
 
     if (!exists && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
         return -1;
@@ -104,22 +104,22 @@ int dc_directory_find_object(const struct dc_store_directory *f, const char *nam
     return 0;
 }
 
-int dc_directory_has_object(const struct dc_store_directory *f, const char *name, bool *ret,
-                            struct dc_err *err)
+int dc_prefix_has_object(const struct dc_store_prefix *f, const char *name, bool *ret,
+                         struct dc_err *err)
 {
-    return dc_directory_find_object(f, name, &(struct dc_object){0}, ret, err);
+    return dc_prefix_find_object(f, name, &(struct dc_object){0}, ret, err);
 }
 
-int dc_directory_read_range(const struct dc_store_directory *f, const char *name, char *version,
-                            struct dc_call_range *range, struct dc_err *err)
+int dc_prefix_read_range(const struct dc_store_prefix *f, const char *name, char *version,
+                         struct dc_call_range *range, struct dc_err *err)
 {
     const bool is_named = version && version[0];
     struct dc_object oldest = {0};
-    struct dc_store_call c = DC_DIRECTORY_CALL(
+    struct dc_store_call c = DC_PREFIX_CALL(
         f, READ, name, .version = is_named ? version : oldest.version, .range = range);
 
     if ((f->reads_oldest_version && !is_named &&
-         dc_directory_find_oldest(f, name, &oldest, err) != 0) ||
+         dc_prefix_find_oldest(f, name, &oldest, err) != 0) ||
         dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
     if (version && !is_named)
@@ -140,40 +140,40 @@ static int add_to_buffer(struct dc_call_range *range, const void *data, size_t l
     return dc_buf_add(to, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
 
-int dc_directory_load(const struct dc_store_directory *f, const char *name, char *version,
-                      struct dc_buf *ret, struct dc_err *err)
+int dc_prefix_load(const struct dc_store_prefix *f, const char *name, char *version,
+                   struct dc_buf *ret, struct dc_err *err)
 {
     struct text_download l = {.range = {.end = DC_MIB, .take = add_to_buffer}, .to = ret};
 
-    if (dc_directory_read_range(f, name, version, &l.range, err) != 0)
+    if (dc_prefix_read_range(f, name, version, &l.range, err) != 0)
         return -1;
     /* Make sure that an empty object yields "", not NULL. */
     return add_to_buffer(&l.range, "", 0, err);
 }
 
-int dc_directory_read(const struct dc_store_directory *f, const char *name, char **ret,
-                      struct dc_err *err)
+int dc_prefix_read(const struct dc_store_prefix *f, const char *name, char **ret,
+                   struct dc_err *err)
 {
     dc_autobuf struct dc_buf data = DC_BUF(DC_MIB);
 
-    if (dc_directory_load(f, name, NULL, &data, err) != 0)
+    if (dc_prefix_load(f, name, NULL, &data, err) != 0)
         return -1;
     *ret = dc_buf_steal(&data);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
 
-int dc_directory_remove_object(const struct dc_store_directory *f, const char *name,
-                               struct dc_err *err)
+int dc_prefix_remove_object(const struct dc_store_prefix *f, const char *name,
+                            struct dc_err *err)
 {
-    return dc_store_run(&DC_DIRECTORY_CALL(f, DELETE, name), NULL, NULL, err);
+    return dc_store_run(&DC_PREFIX_CALL(f, DELETE, name), NULL, NULL, err);
 }
 
 /* --- Lists --- */
 
-int dc_directory_list_versions(const struct dc_store_directory *f, const char *prefix,
-                               dc_object_fn *each, void *arg, struct dc_err *err)
+int dc_prefix_list_versions(const struct dc_store_prefix *f, const char *prefix,
+                            dc_object_fn *each, void *arg, struct dc_err *err)
 {
-    return dc_store_run(&DC_DIRECTORY_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
+    return dc_store_run(&DC_PREFIX_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
 }
 
 /*
@@ -201,14 +201,14 @@ static int track_oldest_version(void *arg, const struct dc_object *v, struct dc_
     return l->last.name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of versions");
 }
 
-int dc_directory_list(const struct dc_store_directory *f, const char *prefix,
-                      dc_object_fn *each, void *arg, struct dc_err *err)
+int dc_prefix_list(const struct dc_store_prefix *f, const char *prefix, dc_object_fn *each,
+                   void *arg, struct dc_err *err)
 {
     struct oldest_listing l = {.each = each, .arg = arg};
 
     if (!f->reads_oldest_version)
-        return dc_store_run(&DC_DIRECTORY_CALL(f, LIST, prefix), each, arg, err);
-    int rc = dc_directory_list_versions(f, prefix, track_oldest_version, &l, err);
+        return dc_store_run(&DC_PREFIX_CALL(f, LIST, prefix), each, arg, err);
+    int rc = dc_prefix_list_versions(f, prefix, track_oldest_version, &l, err);
     if (rc == 0 && l.last.name)
         rc = each(arg, &l.last, err);
     free(l.last.name);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/ownership/directory_ownership.c - reserves, deletes, locks and transfers backup
- * directories, based on their ownership markers.
+ * push/ownership/prefix_ownership.c - reserves, deletes, locks and transfers backup
+ * prefixes, based on their ownership markers.
  */
-#include "push/ownership/directory_ownership.h"
+#include "push/ownership/prefix_ownership.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,14 +19,14 @@
 #include "push/ownership/object_lock.h"
 #include "push/ownership/owned_versions.h"
 #include "push/resumable_upload.h"
-#include "push/store_directory.h"
+#include "push/store_prefix.h"
 #include "push/write_and_verify.h"
 
 #define NAME_SIZE (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
 
 /* --- The marker --- */
 
-static int write_text(const struct dc_store_directory *f, const char *name,
+static int write_text(const struct dc_store_prefix *f, const char *name,
                       const struct dc_buf *text, struct dc_err *err)
 {
     return dc_put_text(f, text, &(struct dc_written_object){.name = name}, err);
@@ -35,8 +35,8 @@ static int write_text(const struct dc_store_directory *f, const char *name,
 static int make_marker_names(const char *name, const char *owner, char ret_mark[DC_OWNER_TEXT],
                              char ret_intent[NAME_SIZE], struct dc_err *err)
 {
-    if (!dc_directory_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
-        !dc_directory_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
+    if (!dc_prefix_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
+        !dc_prefix_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected an owner and a marker name that consist of letters, digits, "
                        "'.', '-' and '_'");
@@ -48,7 +48,7 @@ static int make_marker_names(const char *name, const char *owner, char ret_mark[
 /* --- Reserve --- */
 
 struct reservation_state {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     const struct dc_reservation *wanted;
     char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
     struct dc_buf text; /* The contents of the marker to write. */
@@ -88,7 +88,7 @@ static int probe_object(struct reservation_state *r, const char *name, struct dc
 {
     bool has;
 
-    if (dc_directory_has_object(r->directory, name, &has, err) != 0)
+    if (dc_prefix_has_object(r->prefix, name, &has, err) != 0)
         return -1;
     if (has)
         classify_name(r, name);
@@ -116,16 +116,16 @@ static int survey_versions(struct reservation_state *r, struct dc_err *err)
 {
     if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_marker)
         return 0;
-    return dc_directory_list_versions(r->directory, "", classify_version, r, err);
+    return dc_prefix_list_versions(r->prefix, "", classify_version, r, err);
 }
 
-static int survey_directory(struct reservation_state *r, struct dc_err *err)
+static int survey_prefix(struct reservation_state *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
 
     r->seen = (struct survey){.listed = true};
-    if (dc_directory_list(r->directory, w->n_absent > 0 ? "" : r->marker, classify_object, r,
-                          err) == 0)
+    if (dc_prefix_list(r->prefix, w->n_absent > 0 ? "" : r->marker, classify_object, r, err) ==
+        0)
         return survey_versions(r, err);
     if (err->kind != DC_DENIED)
         return -1;
@@ -152,10 +152,9 @@ static int create_marker(struct reservation_state *r, struct dc_err *err)
     enum dc_put_created created;
 
     r->seen.has_marker = true;
-    if (dc_put_text_if_absent(r->directory, r->marker, &r->text, &created, err) != 0)
+    if (dc_put_text_if_absent(r->prefix, r->marker, &r->text, &created, err) != 0)
         return -1;
-    return created == DC_PUT_UNSUPPORTED ? write_text(r->directory, r->marker, &r->text, err)
-                                         : 0;
+    return created == DC_PUT_UNSUPPORTED ? write_text(r->prefix, r->marker, &r->text, err) : 0;
 }
 
 /*
@@ -166,7 +165,7 @@ static int check_conditional_writes(struct reservation_state *r, struct dc_err *
 {
     enum dc_put_created created;
 
-    if (dc_put_text_if_absent(r->directory, r->intent, &r->text, &created, err) != 0)
+    if (dc_put_text_if_absent(r->prefix, r->intent, &r->text, &created, err) != 0)
         return -1;
     if (created == DC_PUT_EXISTS)
         return 0;
@@ -174,40 +173,40 @@ static int check_conditional_writes(struct reservation_state *r, struct dc_err *
         err, DC_DENIED, 0,
         "%s: the store has no conditional writes, and these credentials may not list the "
         "prefix, so another writer would not be detected; allow s3:ListBucket",
-        dc_directory_object_path(r->directory, r->marker));
+        dc_prefix_object_path(r->prefix, r->marker));
 }
 
 static int reserve_with_intent(struct reservation_state *r, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* The credentials may not allow deleting the intent. */
-    int rc = write_text(r->directory, r->intent, &r->text, err);
+    int rc = write_text(r->prefix, r->intent, &r->text, err);
 
     if (rc == 0)
-        rc = survey_directory(r, err);
+        rc = survey_prefix(r, err);
     if (rc == 0 && !r->seen.listed)
         rc = check_conditional_writes(r, err);
     bool creates = rc == 0 && is_free(&r->seen);
     /* A failed write of the marker may still take effect, so leave the intent in place. */
     if (creates && create_marker(r, err) != 0)
         return -1;
-    (void)dc_directory_remove_object(r->directory, r->intent, &ignored);
+    (void)dc_prefix_remove_object(r->prefix, r->intent, &ignored);
     return rc;
 }
 
-static int read_owner(struct reservation_state *r, struct dc_directory_owner *ret,
+static int read_owner(struct reservation_state *r, struct dc_prefix_owner *ret,
                       struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
-    if (dc_directory_read(r->directory, r->marker, &mark, err) != 0)
+    if (dc_prefix_read(r->prefix, r->marker, &mark, err) != 0)
         return -1;
     dc_marker_parse_owner(mark, r->marker, ret);
     if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 ||
         strstr(mark, DC_MARKER_OBJECT))
         return 0;
     free(dc_steal(mark));
-    if (write_text(r->directory, r->marker, &r->text, err) != 0 ||
-        dc_directory_read(r->directory, r->marker, &mark, err) != 0)
+    if (write_text(r->prefix, r->marker, &r->text, err) != 0 ||
+        dc_prefix_read(r->prefix, r->marker, &mark, err) != 0)
         return -1;
     dc_marker_parse_owner(mark, r->marker, ret);
     return 0;
@@ -217,7 +216,7 @@ static int read_owner(struct reservation_state *r, struct dc_directory_owner *re
 static int build_marker(struct reservation_state *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
-    struct dc_directory_record record = {.time_s = dc_store_now(r->directory->store)};
+    struct dc_prefix_record record = {.time_s = dc_store_now(r->prefix->store)};
 
     dc_marker_begin(&r->text, w->owner, w->owner_name);
     for (size_t i = 0; i < w->n_objects; i++)
@@ -234,13 +233,13 @@ static int build_marker(struct reservation_state *r, struct dc_err *err)
     return dc_marker_end(&r->text, err);
 }
 
-static int reserve_directory(struct reservation_state *r, struct dc_directory_owner *ret,
-                             struct dc_err *err)
+static int reserve_prefix(struct reservation_state *r, struct dc_prefix_owner *ret,
+                          struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
-    struct dc_directory_owner found = {0};
+    struct dc_prefix_owner found = {0};
 
-    if (survey_directory(r, err) != 0 || build_marker(r, err) != 0)
+    if (survey_prefix(r, err) != 0 || build_marker(r, err) != 0)
         return -1;
     if (!r->seen.has_marker && !r->seen.object[0] &&
         (w->n_objects > 0 ? reserve_with_intent(r, err) : create_marker(r, err)) != 0)
@@ -261,33 +260,32 @@ static int set_found(void *arg, const struct dc_object *o, struct dc_err *err)
     return 0;
 }
 
-static int reserve_hold(struct reservation_state *r, struct dc_directory_owner *ret,
+static int reserve_hold(struct reservation_state *r, struct dc_prefix_owner *ret,
                         struct dc_err *err)
 {
     bool is_complete = false;
 
-    if (dc_directory_list(r->directory, DC_BACKUP_MANIFESTS, set_found, &is_complete, err) != 0)
+    if (dc_prefix_list(r->prefix, DC_BACKUP_MANIFESTS, set_found, &is_complete, err) != 0)
         return -1;
     if (is_complete)
-        return reserve_directory(r, ret, err);
-    *ret = (struct dc_directory_owner){.obstacle = DC_BACKUP_MANIFESTS};
+        return reserve_prefix(r, ret, err);
+    *ret = (struct dc_prefix_owner){.obstacle = DC_BACKUP_MANIFESTS};
     return 0;
 }
 
 static bool are_plain_names(const char *const *names, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (!dc_directory_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
+        if (!dc_prefix_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
             return false;
     return true;
 }
 
-int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
-                     const struct dc_reservation *wanted, struct dc_directory_owner *ret,
+int dc_owner_reserve(const struct dc_store_prefix *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_prefix_owner *ret,
                      struct dc_err *err)
 {
-    struct reservation_state r = {
-        .directory = f, .wanted = wanted, .text = DC_BUF(DC_MARKER_MAX)};
+    struct reservation_state r = {.prefix = f, .wanted = wanted, .text = DC_BUF(DC_MARKER_MAX)};
 
     if (make_marker_names(mark, wanted->owner, r.marker, r.intent, err) != 0)
         return -1;
@@ -297,7 +295,7 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
             err, DC_BAD_INPUT, 0,
             "expected object names that consist of letters, digits, '.', '-' and '_'");
     int rc = strcmp(r.marker, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
-                                                   : reserve_directory(&r, ret, err);
+                                                   : reserve_prefix(&r, ret, err);
     dc_buf_free(&r.text);
     return rc;
 }
@@ -307,11 +305,11 @@ int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
 #define ANOTHER_OWNER "it has another owner"
 
 struct removal_state {
-    const struct dc_store_directory *directory;
+    const struct dc_store_prefix *prefix;
     char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
     char *text;      /* The marker with all objects that it implies, or NULL. */
     char *latest;    /* The marker's current version as it is stored, or NULL. */
-    char *manifests; /* Loaded only for a directory without a marker. */
+    char *manifests; /* Loaded only for a prefix without a marker. */
     struct dc_buf made;
     char version[DC_VERSION_SIZE]; /* The marker's version ID, or "" without versioning. */
     const char *owner_name;        /* Display name for a marker that has to be created. */
@@ -352,7 +350,7 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
 static int count_objects(struct removal_state *r, struct dc_err *err)
 {
     r->found = (struct found){0};
-    return dc_directory_list(r->directory, "", count_object, r, err);
+    return dc_prefix_list(r->prefix, "", count_object, r, err);
 }
 
 static int add_object(struct removal_state *r, const char *name, struct dc_err *err)
@@ -399,7 +397,7 @@ static bool contains_object_name(const char *text, char before, int len, const c
 }
 
 /*
- * If o is the index of a volume in the manifests, adds it and its objects in this directory to
+ * If o is the index of a volume in the manifests, adds it and its objects in this prefix to
  * the new marker.
  */
 static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
@@ -417,7 +415,7 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
         is_named = is_named || contains_object_name(r->manifests, '/', len, name, endings[i]);
     if (!is_named)
         return 0;
-    if (dc_directory_read(r->directory, name, &index, err) != 0)
+    if (dc_prefix_read(r->prefix, name, &index, err) != 0)
         return -1;
     (void)dc_buf_addf(&r->made, DC_MARKER_OBJECT "%s" DC_MARKER_OBJECT "%.*s" DC_BACKUP_ETAGS,
                       name, len, name);
@@ -428,11 +426,11 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
 }
 
 /*
- * Creates a marker for a directory that has none. The manifests are deleted first, so the
+ * Creates a marker for a prefix that has none. The manifests are deleted first, so the
  * marker must record the objects that they reference.
  */
-static int adopt_directory(struct removal_state *r, const struct dc_removal *w,
-                           const char **ret_kept, struct dc_err *err)
+static int adopt_prefix(struct removal_state *r, const struct dc_removal *w,
+                        const char **ret_kept, struct dc_err *err)
 {
     if (!r->found.has_manifests) {
         if (r->found.has_index)
@@ -441,8 +439,8 @@ static int adopt_directory(struct removal_state *r, const struct dc_removal *w,
     }
     dc_marker_begin(&r->made, w->owner, r->owner_name);
     (void)dc_buf_adds(&r->made, DC_MARKER_OBJECT DC_BACKUP_MANIFESTS);
-    if (dc_directory_read(r->directory, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
-        dc_directory_list(r->directory, "", add_volume, r, err) != 0 ||
+    if (dc_prefix_read(r->prefix, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
+        dc_prefix_list(r->prefix, "", add_volume, r, err) != 0 ||
         dc_marker_end(&r->made, err) != 0)
         return -1;
     r->text = strdup(r->made.data);
@@ -451,7 +449,7 @@ static int adopt_directory(struct removal_state *r, const struct dc_removal *w,
     if (add_objects(r, r->text, err) != 0 || count_objects(r, err) != 0)
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
-        return write_text(r->directory, r->marker, &r->made, err);
+        return write_text(r->prefix, r->marker, &r->made, err);
     *ret_kept = "its objects differ in size from those that were stored";
     return 0;
 }
@@ -461,7 +459,7 @@ static int fail_to_remove(const struct removal_state *r, struct dc_err *err)
     return dc_fail(
         err, DC_REMOTE, 0,
         "%s: the store still lists objects under this prefix after they were deleted",
-        dc_directory_object_path(r->directory, r->marker));
+        dc_prefix_object_path(r->prefix, r->marker));
 }
 
 /*
@@ -480,7 +478,7 @@ static bool uses_multipart_upload(const char *name)
  */
 static int remove_test_result(const struct removal_state *r, struct dc_err *err)
 {
-    const struct dc_own_versions all = {.directory = r->directory};
+    const struct dc_own_versions all = {.prefix = r->prefix};
     struct dc_err ignored = {0};
     bool had;
 
@@ -488,7 +486,7 @@ static int remove_test_result(const struct removal_state *r, struct dc_err *err)
         (r->version[0] &&
          dc_own_versions_remove(&all, DC_BACKUP_DRILL_FILE, "", &had, &ignored) == 0))
         return 0;
-    return dc_directory_remove_object(r->directory, DC_BACKUP_DRILL_FILE, err);
+    return dc_prefix_remove_object(r->prefix, DC_BACKUP_DRILL_FILE, err);
 }
 
 /*
@@ -507,9 +505,9 @@ static int record_intent(struct removal_state *r, const struct dc_removal *w,
     if (!dc_buf_addf(&text, "%s" DC_MARKER_DELETING, r->latest))
         return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
     if (!r->version[0] ||
-        (dc_lock_check_store(r->directory, err) != 0 && err->kind == DC_PRECONDITION)) {
+        (dc_lock_check_store(r->prefix, err) != 0 && err->kind == DC_PRECONDITION)) {
         dc_err_clear(err);
-        if (dc_put_text(r->directory, &text, &marker, err) == 0)
+        if (dc_put_text(r->prefix, &text, &marker, err) == 0)
             memcpy(r->version, marker.version, sizeof r->version);
     }
     if (err->kind == DC_TIMEOUT || err->kind == DC_CANCELLED)
@@ -528,12 +526,12 @@ static int remove_objects(struct removal_state *r, struct dc_err *err)
 
     for (const char *at = r->text; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
         dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
-        if (!dc_directory_is_plain_name(name))
+        if (!dc_prefix_is_plain_name(name))
             continue;
         const bool is_manifests = dc_backup_is_manifests(name);
-        if (dc_directory_remove_object(r->directory, name, err) != 0 ||
+        if (dc_prefix_remove_object(r->prefix, name, err) != 0 ||
             (uses_multipart_upload(name) &&
-             dc_resumable_upload_abort_all(r->directory, name, err) != 0) ||
+             dc_resumable_upload_abort_all(r->prefix, name, err) != 0) ||
             (is_manifests && count_objects(r, err) != 0))
             return -1;
         if (is_manifests && r->found.has_manifests)
@@ -544,9 +542,8 @@ static int remove_objects(struct removal_state *r, struct dc_err *err)
     if (r->found.count > 0)
         return fail_to_remove(r, err);
     if (remove_test_result(r, err) != 0 ||
-        dc_directory_remove_object(r->directory, r->intent, err) != 0 ||
-        dc_directory_remove_object(r->directory, r->marker, err) != 0 ||
-        count_objects(r, err) != 0)
+        dc_prefix_remove_object(r->prefix, r->intent, err) != 0 ||
+        dc_prefix_remove_object(r->prefix, r->marker, err) != 0 || count_objects(r, err) != 0)
         return -1;
     return r->found.has_marker ? fail_to_remove(r, err) : 0;
 }
@@ -573,13 +570,13 @@ static int read_marker_version(void *arg, const struct dc_object *v, struct dc_e
     struct marker_search *s = arg;
     struct removal_state *r = s->r;
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
-    struct dc_directory_owner found;
-    struct dc_directory_record record;
+    struct dc_prefix_owner found;
+    struct dc_prefix_record record;
 
     if (v->kind == DC_OBJECT_DELETE_MARKER || strcmp(v->name, r->marker) != 0)
         return 0;
     struct dc_object wanted = *v;
-    if (dc_directory_load(r->directory, r->marker, wanted.version, &text, err) != 0)
+    if (dc_prefix_load(r->prefix, r->marker, wanted.version, &text, err) != 0)
         return -1;
     dc_marker_parse_owner(text.data ? text.data : "", r->marker, &found);
     if (strcmp(found.owner, s->owner) != 0) {
@@ -609,7 +606,7 @@ static int add_delete_marker(void *arg, const struct dc_object *o, struct dc_err
     const struct removal_state *r = arg;
 
     return dc_marker_has_object(r->text, o->name)
-               ? dc_directory_remove_object(r->directory, o->name, err)
+               ? dc_prefix_remove_object(r->prefix, o->name, err)
                : 0;
 }
 
@@ -625,12 +622,12 @@ static int remove_own_versions(struct removal_state *r, const struct dc_own_vers
 
     for (const char *at = r->text; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
         dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
-        if (!dc_directory_is_plain_name(name))
+        if (!dc_prefix_is_plain_name(name))
             continue;
         if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
-            dc_directory_list(r->directory, name, add_delete_marker, r, err) != 0 ||
+            dc_prefix_list(r->prefix, name, add_delete_marker, r, err) != 0 ||
             (uses_multipart_upload(name) &&
-             dc_resumable_upload_abort_all(r->directory, name, err) != 0))
+             dc_resumable_upload_abort_all(r->prefix, name, err) != 0))
             return -1;
         *ret_count += had;
         r->may_hide &= !had;
@@ -645,8 +642,8 @@ static int remove_own_versions(struct removal_state *r, const struct dc_own_vers
      * The intent predates the marker, but its name includes the owner, so delete all its
      * versions.
      */
-    if (dc_own_versions_remove(&(struct dc_own_versions){.directory = r->directory}, r->intent,
-                               "", &had, err) != 0)
+    if (dc_own_versions_remove(&(struct dc_own_versions){.prefix = r->prefix}, r->intent, "",
+                               &had, err) != 0)
         return -1;
     return dc_own_versions_remove(own, r->marker, r->version, &had, err);
 }
@@ -662,13 +659,12 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
 
     r->version[0] = '\0';
     r->may_hide = !w->is_locked;
-    if (dc_directory_list_versions(r->directory, r->marker, read_marker_version, &mark, err) !=
-        0)
+    if (dc_prefix_list_versions(r->prefix, r->marker, read_marker_version, &mark, err) != 0)
         return -1;
     *ret_done = r->version[0];
     if (!*ret_done)
         return 0;
-    const struct dc_own_versions own = {r->directory, is_own_name, r,
+    const struct dc_own_versions own = {r->prefix, is_own_name, r,
                                         w->is_locked ? 0 : mark.since_ms};
     *ret = (struct dc_removed){.keep_reason = mark.is_taken ? ANOTHER_OWNER : ""};
     if (mark.is_taken)
@@ -677,7 +673,7 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
      * Check all versions for locks and legal holds, even those older than the ownership marker.
      * Hiding one of those behind a delete marker would also break the backup.
      */
-    const struct dc_own_versions all = {r->directory, is_own_name, r, 0};
+    const struct dc_own_versions all = {r->prefix, is_own_name, r, 0};
     struct dc_protection protection;
     if (dc_own_versions_protection(&all, &protection, err) != 0)
         return -1;
@@ -725,7 +721,7 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
                          struct dc_removed *ret, struct dc_err *err)
 {
     struct dc_removed result = {.keep_reason = ""};
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
     const bool is_hold = strcmp(r->marker, DC_BACKUP_HOLD) == 0;
     bool done = false;
 
@@ -747,8 +743,7 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
          * Ignore a hold's version: a delete marker releases the hold even if the bucket has
          * locked it.
          */
-        if (dc_directory_load(r->directory, r->marker, is_hold ? NULL : r->version, &text,
-                              err) != 0)
+        if (dc_prefix_load(r->prefix, r->marker, is_hold ? NULL : r->version, &text, err) != 0)
             return -1;
         r->latest = dc_steal(text.data);
         r->text = strdup(r->latest);
@@ -759,7 +754,7 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
         dc_marker_parse_owner(r->text, r->marker, &found);
         if (strcmp(found.owner, w->owner) != 0)
             result.keep_reason = ANOTHER_OWNER;
-    } else if (w->unmarked && adopt_directory(r, w, &result.keep_reason, err) != 0) {
+    } else if (w->unmarked && adopt_prefix(r, w, &result.keep_reason, err) != 0) {
         return -1;
     }
     if (r->text && !result.keep_reason[0] && remove_marked(r, w, &result, err) != 0)
@@ -768,12 +763,11 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
     return 0;
 }
 
-int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
+int dc_owner_remove(const struct dc_store_prefix *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
 {
-    struct removal_state r = {.directory = f,
-                              .made = DC_BUF(DC_MARKER_MAX),
-                              .owner_name = "a schedule that deletes it"};
+    struct removal_state r = {
+        .prefix = f, .made = DC_BUF(DC_MARKER_MAX), .owner_name = "a schedule that deletes it"};
     int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
                  ? remove_backup(&r, wanted, ret, err)
                  : -1;
@@ -789,24 +783,23 @@ int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
 
 static int lock_directory(struct removal_state *r, const char *owner, struct dc_err *err)
 {
-    const struct dc_own_versions own = {r->directory, is_own_name, r, 0};
+    const struct dc_own_versions own = {r->prefix, is_own_name, r, 0};
     struct marker_search mark = {.r = r, .owner = owner};
 
-    if (dc_directory_list_versions(r->directory, r->marker, read_marker_version, &mark, err) !=
-        0)
+    if (dc_prefix_list_versions(r->prefix, r->marker, read_marker_version, &mark, err) != 0)
         return -1;
     if (!r->version[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it with this owner; check with decant "
                        "backups list whether the backup still exists",
-                       dc_directory_object_path(r->directory, r->marker));
+                       dc_prefix_object_path(r->prefix, r->marker));
     return dc_own_versions_lock(&own, err);
 }
 
-int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const char *owner,
+int dc_owner_lock(const struct dc_store_prefix *f, const char *mark, const char *owner,
                   struct dc_err *err)
 {
-    struct removal_state r = {.directory = f};
+    struct removal_state r = {.prefix = f};
     const int rc = make_marker_names(mark, owner, r.marker, r.intent, err) == 0
                        ? lock_directory(&r, owner, err)
                        : -1;
@@ -821,9 +814,9 @@ int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const ch
 static int rewrite_marker(struct removal_state *r, const struct dc_reservation *w,
                           struct dc_err *err)
 {
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
 
-    if (dc_directory_read(r->directory, r->marker, &r->text, err) != 0)
+    if (dc_prefix_read(r->prefix, r->marker, &r->text, err) != 0)
         return -1;
     dc_marker_parse_owner(r->text, r->marker, &found);
     const char *objects = strstr(r->text, DC_MARKER_OBJECT);
@@ -832,15 +825,15 @@ static int rewrite_marker(struct removal_state *r, const struct dc_reservation *
     dc_marker_begin(&r->made, w->owner, w->owner_name);
     if (!dc_buf_adds(&r->made, objects))
         return dc_fail(err, DC_NO_MEMORY, 0, "ownership marker");
-    return write_text(r->directory, r->marker, &r->made, err);
+    return write_text(r->prefix, r->marker, &r->made, err);
 }
 
-static int take_over_directory(struct removal_state *r, const struct dc_reservation *w,
-                               bool *ret, struct dc_err *err)
+static int take_over_prefix(struct removal_state *r, const struct dc_reservation *w, bool *ret,
+                            struct dc_err *err)
 {
     const struct dc_removal unmarked = {.owner = w->owner, .unmarked = true};
     dc_autofree char *mark = NULL;
-    struct dc_directory_owner found;
+    struct dc_prefix_owner found;
     const char *kept;
 
     *ret = false;
@@ -849,21 +842,21 @@ static int take_over_directory(struct removal_state *r, const struct dc_reservat
     if (!r->found.has_marker && (w->replaces[0] || !r->found.has_manifests))
         return 0;
     if ((r->found.has_marker ? rewrite_marker(r, w, err)
-                             : adopt_directory(r, &unmarked, &kept, err)) != 0 ||
-        dc_directory_read(r->directory, r->marker, &mark, err) != 0)
+                             : adopt_prefix(r, &unmarked, &kept, err)) != 0 ||
+        dc_prefix_read(r->prefix, r->marker, &mark, err) != 0)
         return -1;
     dc_marker_parse_owner(mark, r->marker, &found);
     *ret = strcmp(found.owner, w->owner) == 0;
     return 0;
 }
 
-int dc_owner_take_over(const struct dc_store_directory *f, const char *mark,
+int dc_owner_take_over(const struct dc_store_prefix *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
 {
     struct removal_state r = {
-        .directory = f, .made = DC_BUF(DC_MARKER_MAX), .owner_name = wanted->owner_name};
+        .prefix = f, .made = DC_BUF(DC_MARKER_MAX), .owner_name = wanted->owner_name};
     int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
-                 ? take_over_directory(&r, wanted, ret, err)
+                 ? take_over_prefix(&r, wanted, ret, err)
                  : -1;
 
     free(r.text);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/ownership/directory_ownership.h - gives each backup directory a single owner, who alone
+ * push/ownership/prefix_ownership.h - gives each backup prefix a single owner, who alone
  * writes and deletes there. A marker object names the owner (see
  * push/ownership/owner_marker.h).
  *
- * To reserve a directory, a writer creates the intent object MARKER_ID, lists the directory to
+ * To reserve a prefix, a writer creates the intent object MARKER_ID, lists the prefix to
  * check for a marker or another intent, creates the marker, and deletes its intent.
  *
  * If two writers race, at least one sees the other's intent and backs off, even without
@@ -23,7 +23,7 @@
 
 #include "push/ownership/owner_marker.h"
 
-/* A request to reserve a directory. Strings are borrowed, and not NULL unless noted. */
+/* A request to reserve a prefix. Strings are borrowed, and not NULL unless noted. */
 struct dc_reservation {
     const char *owner, *owner_name;
     /*
@@ -33,7 +33,7 @@ struct dc_reservation {
     const char *const *objects;
     size_t n_objects;
     /*
-     * Objects that must not exist yet. If the owner already has the directory, only the
+     * Objects that must not exist yet. If the owner already has the prefix, only the
      * manifests are checked.
      */
     const char *const *absent;
@@ -51,13 +51,13 @@ struct dc_reservation {
 struct dc_removal {
     const char *owner;
     /*
-     * Also delete a directory without a marker, provided that the objects in its manifests
+     * Also delete a prefix without a marker, provided that the objects in its manifests
      * total `unmarked_bytes` (0 for any size).
      */
     bool unmarked;
     uint64_t unmarked_bytes;
     /*
-     * The directory was reserved with Object Lock, so its marker counts even if it was deleted
+     * The prefix was reserved with Object Lock, so its marker counts even if it was deleted
      * or overwritten.
      */
     bool is_locked;
@@ -79,21 +79,21 @@ struct dc_removed {
     int64_t locked_until_s;
 };
 
-struct dc_store_directory;
+struct dc_store_prefix;
 /*
- * Reserves a directory. `mark` is the marker's object name. This and dc_owner_remove() are safe
+ * Reserves a prefix. `mark` is the marker's object name. This and dc_owner_remove() are safe
  * to repeat after any failure.
  */
-int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
-                     const struct dc_reservation *wanted, struct dc_directory_owner *ret,
+int dc_owner_reserve(const struct dc_store_prefix *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_prefix_owner *ret,
                      struct dc_err *err);
 /*
  * Deletes the objects in the order that the marker lists them, and then the marker. Succeeds
  * only once the store stops listing them. In a versioned bucket, their versions are deleted too
- * (see push/ownership/owned_versions.h). For an unlocked directory, that step is skipped if the
+ * (see push/ownership/owned_versions.h). For an unlocked prefix, that step is skipped if the
  * credentials do not allow it.
  */
-int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
+int dc_owner_remove(const struct dc_store_prefix *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret,
                     struct dc_err *err);
 /*
@@ -101,12 +101,12 @@ int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
  * indexes record which versions a recovery needs, and their key may be unavailable. Fails with
  * DC_NOT_FOUND if no version of the marker names this owner.
  */
-int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const char *owner,
+int dc_owner_lock(const struct dc_store_prefix *f, const char *mark, const char *owner,
                   struct dc_err *err);
 /*
  * Transfers a backup from the owner wanted->replaces ("" for a backup without a marker) to
  * wanted->owner, keeping its existing objects. *ret is whether wanted->owner owns it
  * afterwards.
  */
-int dc_owner_take_over(const struct dc_store_directory *f, const char *mark,
+int dc_owner_take_over(const struct dc_store_prefix *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err);
