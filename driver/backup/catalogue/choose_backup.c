@@ -10,7 +10,7 @@
 
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 
 int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
                            const struct dc_backup **ret, struct dc_err *err)

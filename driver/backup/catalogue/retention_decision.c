@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 #include "catalogue/push_source.h"
 
 /*

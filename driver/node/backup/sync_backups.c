@@ -14,7 +14,7 @@
 
 #include "base/num.h"
 #include "catalogue/adoption.h"
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 #include "catalogue/prune.h"
 #include "catalogue/read_cache.h"
 #include "chain/backup_names.h"

@@ -5,9 +5,10 @@
  * Retention deletes an old copy of a volume only if a later one has the same history. A new PV
  * therefore starts a new history, unless there is evidence that the data was carried over:
  *
- *   lineage.c     the PV's annotation, which Decant writes when it carries the data over or
- *                 sees KubeVirt hand over a VM's state
- *   succession.c  the traces of another controller's restore, migration or recreation of a PV
+ *   lineage.c         the PV's annotation, which Decant writes when it carries the data over
+ *                     or sees KubeVirt hand over a VM's state
+ *   lineage_traces.c  the traces of another controller's restore, migration or recreation of
+ *                     a PV
  */
 #pragma once
 #include "chain/lineage.h"
@@ -35,7 +36,7 @@ bool dc_ws_record_replacement(json_t *item, const json_t *claim, const json_t *v
 /* Annotates the PV to which a live migration has moved a VM's TPM and UEFI state. */
 extern const struct dc_reconciler dc_ws_vm_state_reconciler;
 
-/* --- succession.c --- */
+/* --- lineage_traces.c --- */
 
 /*
  * Gives each replaced volume in a new snapshot's `status` the lineage of its predecessor in an

@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 #include "catalogue/push_source.h"
 #include "chain/manifests_header.h"
 #include "cli/common/backup_names.h"

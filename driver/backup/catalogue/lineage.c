@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/ancestry.c - compares the lineages of backups and finds the last backup of each
+ * catalogue/lineage.c - compares the lineages of backups and finds the last backup of each
  * history.
  */
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 
 #include <stdio.h>
 #include <string.h>

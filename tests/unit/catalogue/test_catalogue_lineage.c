@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_ancestry.c - which backups continue the data of which earlier ones. */
+/* test_catalogue_lineage.c - which backups continue the data of which earlier ones. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "base/time/retention.h"
-#include "catalogue/ancestry.h"
+#include "catalogue/lineage.h"
 #include "lib/test.h"
 
 #define DAY(n)      "db-1970010" #n "-000000"

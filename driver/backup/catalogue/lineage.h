@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/ancestry.h - determines which backups descend from which, using the lineages (see
+ * catalogue/lineage.h - determines which backups descend from which, using the lineages (see
  * chain/lineage.h) in their ownership markers. Does no I/O.
  *
  * A "history" is a series of backups of one volume. A backup "continues" an older one if it

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/succession.c - continues a volume's history when another controller has replaced
- * its PVC and carried the data over, or has recreated its PV.
+ * snapshots/lineage_traces.c - continues a volume's history when another controller has
+ * replaced its PVC and carried the data over, or has recreated its PV.
  *
  * The predecessor is the volume that had the same role in an earlier snapshot. The role alone
  * is no evidence, because an empty volume can take it too. VM fields follow KubeVirt 1.9.
