@@ -86,7 +86,7 @@
 
 /*
  * On a temporary PVC: the namespace of the proxy PVC that provisions its volume. See
- * observe/proxy_claim.h.
+ * observe/proxy_pvc.h.
  */
 #define DC_ANNOTATION_MADE_IN DC_PREFIX "made-in"
 /* The temporary PVC uses a static PV: "true", or "reused" after an earlier attempt. */

@@ -21,7 +21,7 @@
 #include "claims/sources/shared_listings.h"
 #include "observe/clone.h"
 #include "observe/clone_fallback.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "observe/writer.h"
 #include "runtime/storage/destroy.h"
 #include "shared/agent_client/remote_source.h"

@@ -19,7 +19,7 @@
 #include "claims/sources/probe.h"
 #include "observe/clone.h"
 #include "observe/clone_exactness.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "observe/reader.h"
 #include "observe/snapshot.h"
 #include "observe/writer.h"

@@ -17,7 +17,7 @@
 #include "observe/clone_exactness.h"
 #include "observe/clone_fallback.h"
 #include "observe/clone_grants.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "observe/reader.h"
 #include "observe/route_record.h"
 #include "observe/snapshot.h"

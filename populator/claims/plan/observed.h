@@ -92,7 +92,7 @@ struct dc_obs_class {
     uint64_t header_bytes; /* The size of the encryption header on a block device. */
 };
 
-/* The proxy PVC, while a temporary PVC waits for its volume. See observe/proxy_claim.h. */
+/* The proxy PVC, while a temporary PVC waits for its volume. See observe/proxy_pvc.h. */
 struct dc_obs_proxy {
     enum { DC_PROXY_NOT_NEEDED, DC_PROXY_MISSING, DC_PROXY_NAME_TAKEN, DC_PROXY_PENDING } state;
     const char *ns, *name;

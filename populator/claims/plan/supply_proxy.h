@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * plan/supply_proxy.h - decides when a proxy PVC passes its PV to the temporary PVC, and when
- * it is deleted. See observe/proxy_claim.h.
+ * it is deleted. See observe/proxy_pvc.h.
  */
 #pragma once
 #include <stdbool.h>

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "claims/context.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"

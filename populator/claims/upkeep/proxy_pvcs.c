@@ -12,7 +12,7 @@
 
 #include "base/num.h"
 #include "claims/context.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "observe/route_record.h"
 #include "runtime/storage/destroy.h"
 #include "shared/volumes/new_pv_binding.h"
@@ -130,7 +130,7 @@ static void forget_errors(void *context, void *state)
 static bool select_proxy(const struct dc_runtime_config *config, const json_t *claim)
 {
     (void)config;
-    return dc_is_proxy_claim(claim);
+    return dc_is_proxy_pvc(claim);
 }
 
 const struct dc_reconciler dc_proxy_reconciler = {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/upkeep/proxy_pvcs.h - the reconciler of the proxy PVCs that observe/proxy_claim.h
+ * claims/upkeep/proxy_pvcs.h - the reconciler of the proxy PVCs that observe/proxy_pvc.h
  * describes.
  */
 #pragma once

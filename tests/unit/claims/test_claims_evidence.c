@@ -7,7 +7,7 @@
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
 #include "claims/handovers/handovers.h"
-#include "observe/proxy_claim.h"
+#include "observe/proxy_pvc.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/restored_claim.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/proxy_claim.c - builds the proxy PVC, and collects the facts about it. */
-#include "observe/proxy_claim.h"
+/* observe/proxy_pvc.c - builds the proxy PVC, and collects the facts about it. */
+#include "observe/proxy_pvc.h"
 
 #include <string.h>
 
@@ -39,7 +39,7 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
            dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(request->ns));
 }
 
-bool dc_is_proxy_claim(const json_t *claim)
+bool dc_is_proxy_pvc(const json_t *claim)
 {
     const char *name = dc_name(claim);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/proxy_claim.h - the PVC for which a volume is provisioned in place of a temporary
+ * observe/proxy_pvc.h - the PVC for which a volume is provisioned in place of a temporary
  * PVC.
  *
  * Some StorageClasses derive a directory or a key from the PVC's namespace or name. The
@@ -33,7 +33,7 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
  * Whether a PVC has the name, and the label or finalizer, of a proxy PVC. Users can forge
  * these.
  */
-bool dc_is_proxy_claim(const json_t *claim);
+bool dc_is_proxy_pvc(const json_t *claim);
 
 struct dc_obs_proxy dc_find_proxy(struct dc_view *view, const struct dc_observer *observer,
                                   const json_t *requester);
