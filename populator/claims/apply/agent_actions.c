@@ -177,21 +177,21 @@ static void handle_cancel_response(struct dc_entry *e, const struct dc_err *err)
     dc_fill_record_error(e, &contact);
 }
 
-static void handle_export_end_response(struct dc_entry *e, const struct dc_err *err,
-                                       uint64_t now_ms)
+static void handle_second_agent_end(struct dc_entry *e, const struct dc_err *err,
+                                    uint64_t now_ms)
 {
     struct dc_fill_findings *f = &e->fill;
 
     if (err->kind == DC_OK) {
-        f->export_over = true;
-        f->export_lost = 0;
+        f->second_agent_ended = true;
+        f->second_agent_failures = 0;
         free(e->last.release_node);
-        e->last.release_node = dc_steal(e->last.export_node);
+        e->last.release_node = dc_steal(e->last.second_agent_node);
         return;
     }
-    f->export_lost++;
-    f->export_ms = now_ms;
-    (void)dc_text_set(&f->export_message, err->msg);
+    f->second_agent_failures++;
+    f->second_agent_failed_ms = now_ms;
+    (void)dc_text_set(&f->second_agent_error, err->msg);
 }
 
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer)
@@ -212,8 +212,8 @@ void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_a
                              dc_view_by_uid(run->view, DC_KUBE_IMPORT, e->source_uid));
     } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
         handle_cancel_response(e, &answer->err);
-    } else if (e->last.kind == DC_ACT_END_EXPORT) {
-        handle_export_end_response(e, &answer->err, run->view->now_ms);
+    } else if (e->last.kind == DC_ACT_END_SECOND_AGENT) {
+        handle_second_agent_end(e, &answer->err, run->view->now_ms);
     } else {
         if (answer->reply)
             dc_fill_on_status(run->claims, e, (const void *)answer->reply);
@@ -239,7 +239,7 @@ static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 static bool is_for_worker(const struct dc_action_run *run)
 {
     return dc_writer_is_pod(run->s->observed.temporary_pvc.route.writer) &&
-           !run->action->without_volume && run->action->kind != DC_ACT_END_EXPORT;
+           !run->action->without_volume && run->action->kind != DC_ACT_END_SECOND_AGENT;
 }
 
 static int find_agent_to_call(const struct dc_action_run *run, struct dc_agent_pod *ret,
@@ -255,21 +255,21 @@ static int find_agent_to_call(const struct dc_action_run *run, struct dc_agent_p
                    worker ? "worker pod" : "decant-node agent", node);
 }
 
-static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *ret,
-                         struct dc_err *err)
+static int find_second_agent(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                             struct dc_err *err)
 {
-    const char *from = run->s->observed.export.node;
-    char name[DC_EXPORT_POD_NAME_SIZE];
+    const char *from = run->s->observed.second_agent.node;
+    char name[DC_SOURCE_POD_NAME_SIZE];
 
     if (run->s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS)
         return dc_find_agent_on_node(run->view, run->s->bundle, from, ret)
                    ? 0
                    : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s",
                              from);
-    if (dc_worker_pod_runs(run->s->export_pod, ret))
+    if (dc_worker_pod_runs(run->s->source_pod, ret))
         return 0;
     return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s is not running",
-                   dc_export_pod_name(run->entry->uid, name));
+                   dc_source_pod_name(run->entry->uid, name));
 }
 
 static int describe_source(const struct dc_action_run *run,
@@ -526,7 +526,7 @@ static bool issue_certificate(struct dc_action_run *run)
     return rc == 0;
 }
 
-static int start_export(struct dc_action_run *run, struct dc_err *err)
+static int start_second_agent(struct dc_action_run *run, struct dc_err *err)
 {
     char claim[DC_CLAIM_TEXT_SIZE];
     Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
@@ -536,7 +536,7 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_agent_pod pod;
 
-    if (find_exporter(run, &pod, err) != 0 ||
+    if (find_second_agent(run, &pod, err) != 0 ||
         describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
         return -1;
     to.mode = get_volume_mode(run->s->volume);
@@ -546,7 +546,7 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     req.source = &source;
     req.lend = &to;
     dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
-    run->out->step = DC_STEP_EXPORT;
+    run->out->step = DC_STEP_SERVE_SOURCE;
     return 0;
 }
 
@@ -563,7 +563,7 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
     struct dc_agent_pod pod;
 
-    if (find_exporter(run, &pod, err) != 0)
+    if (find_second_agent(run, &pod, err) != 0)
         return -1;
     dc_format_agent_address(&pod, target);
     if (pod.temporary_pvc_uid)
@@ -578,13 +578,13 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     return start_fill(run, &remote, err);
 }
 
-static void fail_export(struct dc_action_run *run, struct dc_err *err)
+static void fail_second_agent(struct dc_action_run *run, struct dc_err *err)
 {
     if (run->s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS)
         (void)dc_wrap(err, "serve volume %s", dc_name(run->s->copied));
     else
         (void)dc_wrap(err, "serve PV %s on node %s", dc_name(run->s->copied),
-                      run->s->observed.export.node);
+                      run->s->observed.second_agent.node);
     fail_call(run, err);
 }
 
@@ -592,7 +592,7 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
  * Whether an earlier controller has already stopped the job that serves the source. In that
  * case only the writing agent knows the result of the copy.
  */
-static bool is_source_export_stopped(const struct dc_agent_answer *answer)
+static bool is_second_agent_stopped(const struct dc_agent_answer *answer)
 {
     const Decant__V1alpha1__FillStatus *status = (const void *)answer->reply;
 
@@ -604,24 +604,24 @@ static bool is_source_export_stopped(const struct dc_agent_answer *answer)
 static void copy_from_other_node(struct dc_action_run *run)
 {
     const struct dc_agent_answer *answer =
-        run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
+        run->step == DC_STEP_SERVE_SOURCE ? dc_agent_answer(run->view) : NULL;
     const Decant__V1alpha1__FillStatus *status = answer ? (const void *)answer->reply : NULL;
     struct dc_err err = answer ? answer->err : (struct dc_err){0};
 
     if (run->step == DC_STEP_READ_CA) {
-        if (issue_certificate(run) && start_export(run, &err) != 0)
-            fail_export(run, &err);
+        if (issue_certificate(run) && start_second_agent(run, &err) != 0)
+            fail_second_agent(run, &err);
     } else if (!answer) {
         read_ca_secret(run);
-    } else if (is_source_export_stopped(answer)) {
+    } else if (is_second_agent_stopped(answer)) {
         dc_err_clear(&err);
         if (start_remote_fill(run, &err) != 0)
             fail_call(run, &err);
     } else if (!status) {
-        fail_export(run, &err);
+        fail_second_agent(run, &err);
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
         dc_fill_error_read(status->error, &err);
-        fail_export(run, &err);
+        fail_second_agent(run, &err);
         /* The source cannot be served, and retrying will not help. */
         if (!status->error->retryable) {
             run->entry->fill.retryable = false;
@@ -672,7 +672,7 @@ void dc_run_start_fill(struct dc_action_run *run)
     else if (temporary_pvc->route.writer == DC_WRITER_WORKER_WITH_READER)
         copy_from_reader(run, &err);
     else if (!dc_source_is_upload(s) && (temporary_pvc->route.writer == DC_WRITER_TWO_WORKERS ||
-                                         s->observed.export.node[0]))
+                                         s->observed.second_agent.node[0]))
         copy_from_other_node(run);
     else
         (void)start_fill(run, NULL, &err);
@@ -689,8 +689,8 @@ void dc_run_cancel_fill(struct dc_action_run *run)
     struct dc_err err = {0};
 
     dc_fill_begin(e, run->s->observed.temporary_pvc.uid, run->action->generation);
-    if (run->action->kind == DC_ACT_END_EXPORT) {
-        (void)dc_text_set(&e->last.export_node, run->s->observed.export.node);
+    if (run->action->kind == DC_ACT_END_SECOND_AGENT) {
+        (void)dc_text_set(&e->last.second_agent_node, run->s->observed.second_agent.node);
         (void)dc_text_set(&e->last.release_bundle, run->s->bundle);
     }
     if (find_agent_to_call(run, &pod, &err) == 0)

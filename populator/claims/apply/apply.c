@@ -411,8 +411,8 @@ static void delete_worker(struct dc_action_run *run)
 {
     if (run->s->worker)
         dc_delete(run->out, DC_KUBE_POD, run->s->worker);
-    if (run->s->export_pod)
-        dc_delete(run->out, DC_KUBE_POD, run->s->export_pod);
+    if (run->s->source_pod)
+        dc_delete(run->out, DC_KUBE_POD, run->s->source_pod);
 }
 
 /*
@@ -530,7 +530,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_RECORD_DONE] = record_on_temporary_pvc,
     [DC_ACT_RECORD_FAILED] = record_on_temporary_pvc,
     [DC_ACT_REBIND] = dc_run_rebind,
-    [DC_ACT_END_EXPORT] = dc_run_cancel_fill,
+    [DC_ACT_END_SECOND_AGENT] = dc_run_cancel_fill,
     [DC_ACT_CANCEL_FILL] = dc_run_cancel_fill,
     [DC_ACT_DELETE_WORKER] = delete_worker,
     [DC_ACT_DETACH] = detach_volume,

@@ -18,11 +18,11 @@
 /* The step of an action whose requests are in flight. */
 enum dc_step {
     DC_STEP_NONE,
-    DC_STEP_LAST,        /* The action's last or only step. */
-    DC_STEP_SECRETS,     /* Read the Secrets and ConfigMaps of the source and the PVs. */
-    DC_STEP_READ_CA,     /* Read the Secret of the certificate authority. */
-    DC_STEP_CERTIFICATE, /* Create the Secret with a worker pod's certificate. */
-    DC_STEP_EXPORT,      /* Have another node serve the source volume of a copy. */
+    DC_STEP_LAST,         /* The action's last or only step. */
+    DC_STEP_SECRETS,      /* Read the Secrets and ConfigMaps of the source and the PVs. */
+    DC_STEP_READ_CA,      /* Read the Secret of the certificate authority. */
+    DC_STEP_CERTIFICATE,  /* Create the Secret with a worker pod's certificate. */
+    DC_STEP_SERVE_SOURCE, /* Have another node serve the source volume of a copy. */
     DC_STEP_CHECKS, /* Before the rebind, read the cached objects again from the API server. */
     DC_STEP_LABELS, /* Before the rebind, copy the image's labels to the PVC. */
     /* Have an agent record on its disk that the PV is being bound to the user's PVC. */
@@ -74,7 +74,7 @@ static inline void dc_plan_again(const struct dc_action_run *run)
 void dc_run_read_secrets(struct dc_action_run *run);
 void dc_run_probe(struct dc_action_run *run);
 void dc_run_start_fill(struct dc_action_run *run);
-/* Carries out the actions CANCEL_FILL and END_EXPORT. */
+/* Carries out the actions CANCEL_FILL and END_SECOND_AGENT. */
 void dc_run_cancel_fill(struct dc_action_run *run);
 /* Processes an agent's response to a probe, start or cancel request. */
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer);
@@ -84,8 +84,8 @@ void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_a
  */
 void dc_release_fill_later(struct dc_action_run *run);
 /*
- * Tells the agent to forget a finished fill, if dc_release_fill_later() or the end of an export
- * has requested that. Call it after a reconcile. It does not wait for the response.
+ * Tells the agent to forget a finished fill, if dc_release_fill_later() or the end of a second
+ * agent's job has requested that. Call it after a reconcile. It does not wait for the response.
  */
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e);
 

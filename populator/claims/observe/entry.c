@@ -91,7 +91,7 @@ void dc_fill_forget(struct dc_fill_findings *f)
     free(f->refused_by);
     free(f->upload_problem);
     free(f->download_waits);
-    free(f->export_message);
+    free(f->second_agent_error);
     free(f->checkpoint);
     *f = (struct dc_fill_findings){0};
 }
@@ -176,7 +176,7 @@ void dc_entry_done(struct dc_entry *e)
                            e->last.refusal,
                            e->last.rejected,
                            e->last.refused_by,
-                           e->last.export_node,
+                           e->last.second_agent_node,
                            e->last.release_node,
                            e->last.release_bundle};
 

@@ -26,10 +26,10 @@ struct dc_last_action {
     unsigned handover_failures;            /* Consecutive failures to record the handover. */
     enum dc_action_kind refused;           /* The last action that the API server rejected. */
     char *refusal;                         /* The error message of the rejected action. */
-    char *rejected;     /* The node on which no volume could be provisioned. */
-    char *refused_by;   /* The StorageClass whose driver rejected the agent. */
-    char *export_node;  /* The node that was told to stop serving the source. */
-    char *release_node; /* The node whose agent should forget the fill. */
+    char *rejected;          /* The node on which no volume could be provisioned. */
+    char *refused_by;        /* The StorageClass whose driver rejected the agent. */
+    char *second_agent_node; /* The node that was told to stop serving the source. */
+    char *release_node;      /* The node whose agent should forget the fill. */
     /* The set of agents (bundle) to which the agent on `release_node` belongs. */
     char *release_bundle;
     json_t *pod_sharers; /* The other temporary PVCs that share the new worker pod. */

@@ -99,7 +99,8 @@ struct dc_fill_findings {
     char *refused_by; /* The CSI driver that denied the agent access to a volume. */
     bool retryable, volume_missing;
     bool has_reported_slow_tail;
-    bool export_over; /* The agent on the source's node has released the source volume. */
+    /* The agent on the source's node has released the source volume. */
+    bool second_agent_ended;
     /*
      * How many tries in a row, up to the previous one, failed in the same way without progress.
      */
@@ -124,9 +125,10 @@ struct dc_fill_findings {
     char *upload_problem; /* Why the last upload was rejected. */
     char *download_waits; /* A message that explains why the fill is paused, and until when. */
     enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
-    unsigned export_lost;
-    uint64_t export_ms; /* When stopping the job on the source's node last failed. */
-    char *export_message;
+    unsigned second_agent_failures;
+    /* When stopping the job on the source's node last failed. */
+    uint64_t second_agent_failed_ms;
+    char *second_agent_error;
     /*
      * The stream that updates this struct (or NULL), and the links in its list of subscribers.
      */

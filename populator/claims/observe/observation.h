@@ -109,7 +109,7 @@ struct dc_observation {
     /* Our temporary VolumeSnapshot, and its VolumeSnapshotContent. */
     const json_t *snapshot, *content;
     const json_t *worker, *template; /* The worker pod, and the PodTemplate for worker pods. */
-    const json_t *export_pod;  /* The pod that serves the source in a copy with two pods. */
+    const json_t *source_pod;  /* The pod that serves the source in a copy with two pods. */
     const json_t *copy_source; /* The PVC in the volumes namespace that a copy reads from. */
     /* The PV that is bound to `copy_source`, or was provisioned for it. */
     const json_t *copy_source_volume;

@@ -66,7 +66,7 @@ static bool may_have_begun(const struct dc_observation *s)
     if (!p->ours || p->generation < 1 || p->phase == DC_TEMPORARY_PVC_PENDING)
         return false;
     return !dc_writer_is_pod(p->route.writer) || p->generation > 1 || s->worker ||
-           s->export_pod || dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_WRITER_NODE);
+           s->source_pod || dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_WRITER_NODE);
 }
 
 /* Returns 0 if the source has no period, because it is gone or a pod can write to it. */

@@ -68,10 +68,10 @@ static void find_pods(struct dc_view *view, const struct dc_entry *e, struct dc_
         json_array_get(dc_view_find(view, &by_member, view->config->volumes_ns, e->uid), 0);
 
     s->worker = dc_worker_pod(view, dc_temporary_pvc_name(e->uid, name));
-    s->export_pod = dc_worker_pod(view, dc_export_pod_name(e->uid, name));
+    s->source_pod = dc_worker_pod(view, dc_source_pod_name(e->uid, name));
     /* A former leader created one of the two pods. Both will be deleted. */
     if (shared && s->worker)
-        s->export_pod = shared;
+        s->source_pod = shared;
     else if (shared)
         s->worker = shared;
     s->template = dc_worker_template_for(view, s->claim);
@@ -148,9 +148,9 @@ static void observe_incomplete_pod_pair(struct dc_observation *s)
 void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     find_pods(view, e, s);
-    if (e->worker.exists && !s->worker && !s->export_pod)
+    if (e->worker.exists && !s->worker && !s->source_pod)
         e->worker.ended_ms = view->now_ms;
-    e->worker.exists = s->worker || s->export_pod;
+    e->worker.exists = s->worker || s->source_pod;
     s->observed.worker = (struct dc_obs_worker){
         .state = DC_WORKER_NONE,
         .has_template = s->template != NULL,
@@ -163,22 +163,22 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
         .message = "",
         .ended_ms = e->worker.ended_ms};
     struct dc_obs_worker *w = &s->observed.worker;
-    const json_t *pod = s->worker ? s->worker : s->export_pod, *export_pod = s->export_pod;
+    const json_t *pod = s->worker ? s->worker : s->source_pod, *source_pod = s->source_pod;
 
     if (!pod)
         return;
     observe_pod(s, e, pod);
     observe_worker_state(
         view, s,
-        s->worker && export_pod && has_worse_state(export_pod, pod) ? export_pod : pod);
-    w->lacks_source_pod = s->worker && !export_pod &&
+        s->worker && source_pod && has_worse_state(source_pod, pod) ? source_pod : pod);
+    w->lacks_source_pod = s->worker && !source_pod &&
                           s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS;
-    bool twice = s->worker && export_pod &&
+    bool twice = s->worker && source_pod &&
                  s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS;
     if (!s->worker || twice ||
-        (export_pod && dc_json_is_deleting(export_pod) != dc_json_is_deleting(pod)))
+        (source_pod && dc_json_is_deleting(source_pod) != dc_json_is_deleting(pod)))
         observe_incomplete_pod_pair(s);
-    w->deleting = w->deleting && (!export_pod || dc_json_is_deleting(export_pod));
+    w->deleting = w->deleting && (!source_pod || dc_json_is_deleting(source_pod));
 }
 
 const char *dc_get_writer_node(const struct dc_observed *o)
@@ -270,8 +270,9 @@ static const char *find_source_node(struct dc_view *view, struct dc_observation 
     return dc_choose_node(view, &needs);
 }
 
-static void observe_export(struct dc_view *view, const struct dc_entry *e,
-                           const struct dc_observation *s, struct dc_obs_export *ret)
+static void observe_second_agent(struct dc_view *view, const struct dc_entry *e,
+                                 const struct dc_observation *s,
+                                 struct dc_obs_second_agent *ret)
 {
     const struct dc_fill_findings *f = &e->fill;
     const char *annotation = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM);
@@ -279,16 +280,16 @@ static void observe_export(struct dc_view *view, const struct dc_entry *e,
     bool known = strcmp(f->temporary_pvc_uid, s->observed.temporary_pvc.uid) == 0 &&
                  f->generation == s->observed.temporary_pvc.generation;
 
-    *ret = (struct dc_obs_export){
+    *ret = (struct dc_obs_second_agent){
         .node = node,
         .agent = !s->is_retired && has_agent(view, s, node),
         .gone = node[0] &&
                 (s->is_retired || dc_node_is_gone(dc_view_get(view, DC_KUBE_NODE, NULL, node))),
         .down = dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, node)),
-        .has_ended = known && f->export_over,
-        .contact_failures = known ? f->export_lost : 0,
-        .at_ms = f->export_ms,
-        .message = dc_text(f->export_message),
+        .has_ended = known && f->second_agent_ended,
+        .contact_failures = known ? f->second_agent_failures : 0,
+        .at_ms = f->second_agent_failed_ms,
+        .message = dc_text(f->second_agent_error),
     };
 }
 
@@ -371,7 +372,7 @@ void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observ
     if (avoids_agents)
         s->observed.agents.any_node = "";
     observe_new_node(view, e, s);
-    observe_export(view, e, s, &s->observed.export);
+    observe_second_agent(view, e, s, &s->observed.second_agent);
     s->observed.worker.down =
         dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.worker.node));
 }

@@ -287,7 +287,7 @@ struct dc_observed {
     struct dc_obs_agents agents;
     struct dc_obs_fill fill;
     struct dc_obs_writer writer;
-    struct dc_obs_export export;
+    struct dc_obs_second_agent second_agent;
     struct dc_obs_growth growth;
 
     /* The remaining facts are expensive, and are observed only if the next step needs them. */

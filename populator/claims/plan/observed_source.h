@@ -272,7 +272,7 @@ struct dc_obs_shared_snapshot {
  * A second agent that takes part in a fill. It serves the source of a copy from another node,
  * or waits for an upload until a worker pod takes over.
  */
-struct dc_obs_export {
+struct dc_obs_second_agent {
     const char *node; /* As recorded on the temporary PVC, or "" if there is no second agent. */
     /* Whether the node has a ready agent, has been removed, or is down. */
     bool agent, gone, down;

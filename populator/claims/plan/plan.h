@@ -47,7 +47,7 @@
     X(RECORD_DONE, "mark the temporary PVC as populated")                                  \
     X(RECORD_FAILED, "record a permanent failure on the temporary PVC")                    \
     X(REBIND, "bind the PV to the user's PVC")                                             \
-    X(END_EXPORT, "have the agent on `node` stop serving the clone's source")              \
+    X(END_SECOND_AGENT, "have the agent on `node` stop serving the clone's source")        \
     X(CANCEL_FILL, "have the agent on `node` stop the fill and unmount the volume")        \
     X(DELETE_WORKER, "delete the worker pod, and any pod that serves its source")          \
     X(DETACH, "delete our VolumeAttachment of the volume")                                 \
@@ -122,8 +122,8 @@ struct dc_action {
     uint64_t wait_ms; /* For DC_ACT_REST: when to plan again. 0 waits for a change. */
     const char *node; /* Borrowed from the observation. "" if the action needs no node. */
     /*
-     * The node of a second agent (see struct dc_obs_export) to record on the temporary PVC, or
-     * "".
+     * The node of a second agent (see struct dc_obs_second_agent) to record on the temporary
+     * PVC, or "".
      */
     const char *source_node;
     const char *provisioner; /* For DC_ACT_ASK_VOLUME. Borrowed from the observation. */

@@ -155,7 +155,7 @@ bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (may_be_writing(o) && plan_cancel_fill(o, a))
         return true;
-    return plan_end_export(o, a) || plan_unlock_source(o, a) || plan_detach(o, a);
+    return plan_end_second_agent(o, a) || plan_unlock_source(o, a) || plan_detach(o, a);
 }
 
 /*

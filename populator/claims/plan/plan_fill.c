@@ -71,7 +71,7 @@ static bool handle_failed_fill(const struct dc_observed *o, struct dc_action *a)
     if (f->use != DC_USE_WRITES) {
         if (f->use == DC_USE_IDLE)
             (void)plan_report_upload_wait(o, a);
-        a->source_node = o->export.node;
+        a->source_node = o->second_agent.node;
         return plan_record_next_generation(o, f->use == DC_USE_WANTS, a);
     }
     if (f->changed)
@@ -98,7 +98,7 @@ static bool handle_failed_fill(const struct dc_observed *o, struct dc_action *a)
     plan_add_error(a, f->message, f->cause);
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->fruitless_tries + 1, o->jitter), a))
         return true;
-    a->source_node = o->export.node;
+    a->source_node = o->second_agent.node;
     return plan_record_next_generation(o, o->temporary_pvc.upload_in_progress, a);
 }
 
@@ -131,12 +131,12 @@ bool plan_conclude_fill(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.state == DC_FILL_CANCELLED) {
         /* The cause of the cancellation is gone, but only a new generation may write. */
-        a->source_node = o->export.node;
+        a->source_node = o->second_agent.node;
         return plan_record_next_generation(o, o->temporary_pvc.upload_in_progress, a);
     }
     if (o->fill.state == DC_FILL_SUCCEEDED)
         report_success(o, a);
-    if (plan_end_export(o, a))
+    if (plan_end_second_agent(o, a))
         return true;
     return o->fill.state == DC_FILL_SUCCEEDED ? plan_record_done(o, a)
                                               : handle_failed_fill(o, a);

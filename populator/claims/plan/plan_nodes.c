@@ -102,7 +102,7 @@ bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_export *l = &o->export;
+    const struct dc_obs_second_agent *l = &o->second_agent;
 
     if (!plan_has_text(l->node) || l->agent)
         return false;
@@ -125,7 +125,7 @@ bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a)
  */
 static bool stop_waiting_agent(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_export *l = &o->export;
+    const struct dc_obs_second_agent *l = &o->second_agent;
 
     if (!l->agent ||
         (!plan_has_text(o->temporary_pvc.volume_name) && !o->temporary_pvc.awaits_volume_name))
@@ -140,12 +140,12 @@ static bool stop_waiting_agent(const struct dc_observed *o, struct dc_action *a)
     }
     a->node = l->node;
     a->generation = o->temporary_pvc.generation;
-    return plan_choose_action(a, DC_ACT_END_EXPORT);
+    return plan_choose_action(a, DC_ACT_END_SECOND_AGENT);
 }
 
-bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
+bool plan_end_second_agent(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_export *l = &o->export;
+    const struct dc_obs_second_agent *l = &o->second_agent;
 
     if (!plan_has_text(l->node) || l->has_ended || l->gone ||
         plan_has_text(o->temporary_pvc.populated))
@@ -169,5 +169,5 @@ bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
     }
     a->node = l->node;
     a->generation = o->temporary_pvc.generation;
-    return plan_choose_action(a, DC_ACT_END_EXPORT);
+    return plan_choose_action(a, DC_ACT_END_SECOND_AGENT);
 }

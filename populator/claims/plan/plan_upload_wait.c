@@ -42,7 +42,7 @@ static bool record_waiting_node(const struct dc_observed *o, const char *node,
 
 static bool replace_agent(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_export *l = &o->export;
+    const struct dc_obs_second_agent *l = &o->second_agent;
 
     if (l->gone || l->down)
         return record_waiting_node(o, o->agents.any_node, a);
@@ -61,12 +61,12 @@ static bool start_waiting(const struct dc_observed *o, struct dc_action *a)
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentUnreachable",
             "the decant-node agent on node %s does not answer; retrying automatically (%s)",
-            o->export.node, f->message);
+            o->second_agent.node, f->message);
         if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(f->contact_failures, o->jitter), a))
             return true;
     }
     a->without_volume = true;
-    a->node = o->export.node;
+    a->node = o->second_agent.node;
     a->generation = o->temporary_pvc.generation;
     return plan_choose_action(a, DC_ACT_START_FILL);
 }
@@ -75,7 +75,7 @@ static bool create_pod(const struct dc_observed *o, struct dc_action *a)
 {
     a->upload_in_progress = true;
     /* The agent holds the client until the pod takes over. */
-    return record_waiting_node(o, o->export.node, a);
+    return record_waiting_node(o, o->second_agent.node, a);
 }
 
 /* Starts a new generation after the waiting agent's job has ended, for example in a restart. */
@@ -86,12 +86,12 @@ static bool wait_again(const struct dc_observed *o, struct dc_action *a)
     if (f->use == DC_USE_WANTS)
         return create_pod(o, a);
     if (f->use != DC_USE_WRITES)
-        return record_waiting_node(o, o->export.node, a);
+        return record_waiting_node(o, o->second_agent.node, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
                 "still waiting for the upload after this error: %s", f->message);
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->fruitless_tries + 1, o->jitter), a))
         return true;
-    return record_waiting_node(o, o->export.node, a);
+    return record_waiting_node(o, o->second_agent.node, a);
 }
 
 bool plan_await_upload_client(const struct dc_observed *o, struct dc_action *a)
@@ -101,7 +101,7 @@ bool plan_await_upload_client(const struct dc_observed *o, struct dc_action *a)
     if (!plan_text_equals(o->claim.source_kind, "Upload") ||
         o->temporary_pvc.upload_in_progress)
         return false;
-    if (!plan_has_text(o->export.node)) {
+    if (!plan_has_text(o->second_agent.node)) {
         /* Do not switch to an agent if a worker pod may already have received data. */
         if (o->worker.state != DC_WORKER_NONE || o->fill.state != DC_FILL_UNKNOWN ||
             !plan_has_text(any)) {
@@ -111,7 +111,7 @@ bool plan_await_upload_client(const struct dc_observed *o, struct dc_action *a)
         }
         return record_waiting_node(o, any, a);
     }
-    if (!o->export.agent)
+    if (!o->second_agent.agent)
         return replace_agent(o, a);
     switch (o->fill.state) {
     case DC_FILL_UNKNOWN:
@@ -122,7 +122,7 @@ bool plan_await_upload_client(const struct dc_observed *o, struct dc_action *a)
         break;
     case DC_FILL_SUCCEEDED:
     case DC_FILL_CANCELLED:
-        return record_waiting_node(o, o->export.node, a);
+        return record_waiting_node(o, o->second_agent.node, a);
     }
     if (o->fill.use == DC_USE_WANTS)
         return create_pod(o, a);

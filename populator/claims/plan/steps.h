@@ -309,10 +309,10 @@ bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a);
  */
 bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a);
 /*
- * Stops the second agent's job (see struct dc_obs_export), or waits for that. Returns false
- * once it has ended. Changes the report only on errors.
+ * Stops the second agent's job (see struct dc_obs_second_agent), or waits for that. Returns
+ * false once it has ended. Changes the report only on errors.
  */
-bool plan_end_export(const struct dc_observed *o, struct dc_action *a);
+bool plan_end_second_agent(const struct dc_observed *o, struct dc_action *a);
 /*
  * Reads the Secrets, or reports missing ones and waits. Returns false once all are available.
  */

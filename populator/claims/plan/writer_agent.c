@@ -177,7 +177,7 @@ static bool leave_lost_node(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NodeGone",
                 "node %s is gone; populating PV %s from another node once it is detached",
                 o->temporary_pvc.node, o->temporary_pvc.volume_name);
-    if (plan_detach(o, a) || plan_end_export(o, a))
+    if (plan_detach(o, a) || plan_end_second_agent(o, a))
         return true;
     return choose_node(o, a);
 }
@@ -186,11 +186,11 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
-    if (plan_has_text(o->export.node))
+    if (plan_has_text(o->second_agent.node))
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
             "copying PV %s on node %s to PV %s on node %s (copy, from node to node: %s)",
-            p->copied, o->export.node, p->volume_name, p->node, p->why);
+            p->copied, o->second_agent.node, p->volume_name, p->node, p->why);
     else if (p->strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "copying PV %s to PV %s on node %s (copy: %s)", p->copied, p->volume_name,

@@ -28,7 +28,7 @@
 static bool record_next(const struct dc_observed *o, struct dc_action *a)
 {
     a->writer_stopped = o->writer.exited;
-    a->source_node = o->export.has_ended ? "" : o->export.node;
+    a->source_node = o->second_agent.has_ended ? "" : o->second_agent.node;
     return plan_record_next_generation(o, o->temporary_pvc.upload_in_progress, a);
 }
 
@@ -252,7 +252,7 @@ bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
         plan_prepare_reader(o, a) || run_worker(o, a))
         return true;
     if (o->fill.state == DC_FILL_RUNNING) {
-        if (!plan_report_progress(o, o->worker.node, a) || plan_end_export(o, a))
+        if (!plan_report_progress(o, o->worker.node, a) || plan_end_second_agent(o, a))
             return true;
         return plan_choose_action(a, checkpoint_due(o, a) ? DC_ACT_RECORD_CHECKPOINT
                                                           : DC_ACT_REST);
@@ -263,7 +263,7 @@ bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
     a->removes_finalizer = false;
     a->writer_stopped = o->fill.use == DC_USE_IDLE;
     /* When an upload pauses, any agent can wait for it in place of the pod. */
-    if (o->fill.use != DC_USE_WRITES && !plan_has_text(o->export.node))
+    if (o->fill.use != DC_USE_WRITES && !plan_has_text(o->second_agent.node))
         a->source_node = o->agents.any_node;
     return true;
 }

@@ -146,8 +146,8 @@ static bool accepts_upload(const struct dc_fill_findings *f, const struct dc_obs
     bool known = f->upload_ready && strcmp(f->temporary_pvc_uid, p->uid) == 0;
     bool runs = f->state == DC_FILL_RUNNING;
 
-    if (dc_writer_is_pod(p->route.writer) && p->upload_in_progress && o->export.agent &&
-        !o->export.has_ended)
+    if (dc_writer_is_pod(p->route.writer) && p->upload_in_progress && o->second_agent.agent &&
+        !o->second_agent.has_ended)
         return true;
     return known && (f->use == DC_USE_WRITES ? runs && f->generation == p->generation
                                              : runs || f->state == DC_FILL_FAILED);
@@ -157,7 +157,7 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
                         struct dc_upload_target *ret)
 {
     const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
-    const struct dc_obs_export *l = &s->observed.export;
+    const struct dc_obs_second_agent *l = &s->observed.second_agent;
     bool taken = p->upload_in_progress && s->observed.fill.state == DC_FILL_RUNNING;
     bool passing = dc_writer_is_pod(p->route.writer) && l->node[0] && !taken;
     struct dc_agent_pod pod;

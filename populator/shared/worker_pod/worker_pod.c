@@ -42,9 +42,9 @@ const char *dc_worker_secret_name(const char *temporary_pvc_uid, int64_t generat
     return ret;
 }
 
-const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE])
+const char *dc_source_pod_name(const char *uid, char ret[DC_SOURCE_POD_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_EXPORT_POD_NAME_SIZE, "lend-%.*s", DC_UID_SIZE - 1, uid);
+    (void)snprintf(ret, DC_SOURCE_POD_NAME_SIZE, "lend-%.*s", DC_UID_SIZE - 1, uid);
     return ret;
 }
 
@@ -529,9 +529,9 @@ static bool add_spec(json_t *pod, const struct dc_worker_spec *spec)
 
 int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
 {
-    char export_pod[DC_EXPORT_POD_NAME_SIZE];
+    char source_pod[DC_SOURCE_POD_NAME_SIZE];
     const char *name = spec->serves_source && !spec->serves_volume_export
-                           ? dc_export_pod_name(get_claim_uid(spec), export_pod)
+                           ? dc_source_pod_name(get_claim_uid(spec), source_pod)
                            : get_temporary_pvc_name(spec);
     dc_autojson json_t *pod =
         instantiate_template(spec->template, dc_namespace(spec->temporary_pvc), name, err);

@@ -5,7 +5,7 @@
  *
  * A worker is built from the PodTemplate decant-worker, and is named after the temporary PVC. A
  * Secret holds its certificate, which is valid only for that PVC. If a clone's source is not
- * reachable from the target's node, a second worker, the "export pod", serves the source from
+ * reachable from the target's node, a second worker, the "source pod", serves the source from
  * its own node.
  *
  * Problems appear in the pod's status or, for attach and mount failures, only in events. Decant
@@ -40,8 +40,8 @@ const char *dc_worker_secret_name(const char *temporary_pvc_uid, int64_t generat
                                   char ret[DC_WORKER_SECRET_SIZE]);
 
 /* The buffer size for "lend-<PVC UID>", the name of the pod that serves a clone's source. */
-#define DC_EXPORT_POD_NAME_SIZE DC_TEMPORARY_PVC_NAME_SIZE
-const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE]);
+#define DC_SOURCE_POD_NAME_SIZE DC_TEMPORARY_PVC_NAME_SIZE
+const char *dc_source_pod_name(const char *uid, char ret[DC_SOURCE_POD_NAME_SIZE]);
 
 /* Returns the PodTemplate for worker pods, or NULL if it does not exist. */
 const json_t *dc_worker_template(struct dc_view *view);

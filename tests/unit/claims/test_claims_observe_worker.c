@@ -123,7 +123,7 @@ TEST_WITH(the_status_of_a_pod_determines_the_state_of_the_worker, observe_setup,
     "{}}}]}}"
 #define GOING ",'deletionTimestamp':'2026-01-01T00:00:00Z'"
 static const struct {
-    const char *name, *worker, *export_pod;
+    const char *name, *worker, *source_pod;
     enum dc_worker_state state;
     const char *reason;
     bool half, deleting;
@@ -171,7 +171,7 @@ TEST_WITH(two_pods_are_observed_as_one_worker, observe_setup, observe_teardown)
         struct dc_observation s = {0};
 
         set_pod(w, pairs[i].worker, "prime-u-1", i + 1);
-        set_pod(w, pairs[i].export_pod, "lend-u-1", i + 1);
+        set_pod(w, pairs[i].source_pod, "lend-u-1", i + 1);
         observe_entry(w, &s);
         s.observed.temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS;
         dc_observe_worker(w->view, w->e, &s);

@@ -88,7 +88,7 @@ void at_resolve(struct dc_observed *o)
                    .source_node = ""},
         .fill = {.digest = "", .reason = "", .message = "", .refused_by = ""},
         .writer.node = "node-1",
-        .export = {.node = "", .message = ""},
+        .second_agent = {.node = "", .message = ""},
     };
 }
 

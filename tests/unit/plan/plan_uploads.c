@@ -16,9 +16,9 @@ void uploads_see(const struct world *w, const struct mind *m, struct dc_observed
     if (!w->works)
         return;
     o->agents.any_node = "node-2";
-    o->export.node = p->from ? "node-2" : "";
-    o->export.agent = p->from;
-    o->export.has_ended = known && m->fill.over;
+    o->second_agent.node = p->from ? "node-2" : "";
+    o->second_agent.agent = p->from;
+    o->second_agent.has_ended = known && m->fill.over;
 }
 
 void uploads_ask(struct world *w, struct mind *m)

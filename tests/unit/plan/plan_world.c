@@ -416,7 +416,7 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_CANCEL_FILL:
         cancel_fill(w, m, &a);
         return true;
-    case DC_ACT_END_EXPORT:
+    case DC_ACT_END_SECOND_AGENT:
         uploads_end(w, m, &a);
         return true;
     case DC_ACT_CREATE_WORKER:

@@ -91,11 +91,11 @@ static void at_copying(struct dc_observed *o)
 }
 
 /* The source is on another node. */
-static void at_exported(struct dc_observed *o)
+static void at_served(struct dc_observed *o)
 {
     at_copying(o);
-    o->agents.source_node = o->export.node = "node-2";
-    o->export.agent = true;
+    o->agents.source_node = o->second_agent.node = "node-2";
+    o->second_agent.agent = true;
 }
 
 /* A pod copies, because the PVC's driver has no direct mode. The source is unused. */
@@ -434,46 +434,46 @@ static void at_lock_due(struct dc_observed *o)
     X(copy_apart_exported, copied, RECORD_FILL, NONE, "", \
       (o->agents.suitable_node = "", o->agents.volume_only_node = "node-1", \
        o->agents.source_node = "node-2")) \
-    X(export_starts, exported, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
-    X(export_runs, exported, REST, Filling, "Filling", ) \
-    X(export_done, exported, END_EXPORT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
-    X(export_ended, exported, RECORD_DONE, Rebinding, "Filled", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.has_ended = true)) \
-    X(export_failed, exported, END_EXPORT, NONE, "", o->fill.state = DC_FILL_FAILED) \
-    X(export_again, exported, RECORD_FILL, Filling, "Unavailable", \
-      (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.has_ended = true, \
+    X(second_agent_starts, served, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(second_agent_runs, served, REST, Filling, "Filling", ) \
+    X(second_agent_done, served, END_SECOND_AGENT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
+    X(second_agent_ended, served, RECORD_DONE, Rebinding, "Filled", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->second_agent.has_ended = true)) \
+    X(second_agent_failed, served, END_SECOND_AGENT, NONE, "", o->fill.state = DC_FILL_FAILED) \
+    X(second_agent_again, served, RECORD_FILL, Filling, "Unavailable", \
+      (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->second_agent.has_ended = true, \
        o->fill.reason = "Unavailable", o->fill.message = "no route")) \
-    X(export_cancelled, exported, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
-    X(export_no_agent, exported, REST, Filling, "AgentLost", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false)) \
-    X(export_gone, exported, REST, Filling, "AgentLost", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true, \
+    X(second_agent_cancelled, served, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
+    X(second_agent_no_agent, served, REST, Filling, "AgentLost", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->second_agent.agent = false)) \
+    X(second_agent_gone, served, REST, Filling, "AgentLost", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->second_agent.agent = false, o->second_agent.gone = true, \
        o->agents.source_node = "")) \
-    X(export_moves, exported, RECORD_FILL, NONE, "", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true)) \
-    X(export_end_no_agent, exported, REST, Rebinding, "AgentLost", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false)) \
-    X(export_end_gone, exported, RECORD_DONE, Rebinding, "Filled", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false, o->export.gone = true)) \
-    X(export_end_lost, exported, REST, Rebinding, "AgentUnreachable", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.contact_failures = 1, o->export.at_ms = AT_MS, \
-       o->export.message = "no route")) \
-    X(export_end_tried, exported, END_EXPORT, Rebinding, "AgentUnreachable", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.contact_failures = 1, o->export.message = "no route")) \
-    X(export_deleted, exported, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
-    X(export_deleted_next, exported, END_EXPORT, Failed, "ClaimDeleted", \
+    X(second_agent_moves, served, RECORD_FILL, NONE, "", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->second_agent.agent = false, o->second_agent.gone = true)) \
+    X(second_agent_end_no_agent, served, REST, Rebinding, "AgentLost", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->second_agent.agent = false)) \
+    X(second_agent_end_gone, served, RECORD_DONE, Rebinding, "Filled", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->second_agent.agent = false, o->second_agent.gone = true)) \
+    X(second_agent_end_lost, served, REST, Rebinding, "AgentUnreachable", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->second_agent.contact_failures = 1, o->second_agent.at_ms = AT_MS, \
+       o->second_agent.message = "no route")) \
+    X(second_agent_end_tried, served, END_SECOND_AGENT, Rebinding, "AgentUnreachable", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->second_agent.contact_failures = 1, o->second_agent.message = "no route")) \
+    X(second_agent_deleted, served, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
+    X(second_agent_deleted_next, served, END_SECOND_AGENT, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED)) \
-    X(export_deleted_last, exported, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
-      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.has_ended = true)) \
-    X(export_deleted_done, exported, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
+    X(second_agent_deleted_last, served, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->second_agent.has_ended = true)) \
+    X(second_agent_deleted_done, served, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
        o->temporary_pvc.populated = "none asked")) \
-    X(export_rebind, exported, REBIND, Rebinding, "Rebinding", o->temporary_pvc.populated = "none asked") \
-    X(export_node_gone, exported, END_EXPORT, Pending, "NodeGone", \
+    X(second_agent_rebind, served, REBIND, Rebinding, "Rebinding", o->temporary_pvc.populated = "none asked") \
+    X(second_agent_node_gone, served, END_SECOND_AGENT, Pending, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
        o->agents.fill_node_gone = true)) \
-    X(export_node_moves, exported, DELETE_TEMPORARY_PVC, Pending, "NodeGone", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.has_ended = true, \
+    X(second_agent_node_moves, served, DELETE_TEMPORARY_PVC, Pending, "NodeGone", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->second_agent.has_ended = true, \
        o->agents.fill_node_gone = true, o->agents.suitable_node = "", \
        o->agents.volume_only_node = "node-3")) \
     X(copy_starts, copying, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \

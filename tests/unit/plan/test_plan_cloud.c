@@ -74,8 +74,8 @@
       o->temporary_pvc.failed_reason = "AccessModeUnsupported")                               \
     X(fence, attached, DETACH, Filling, "NodeGone", NODE_LOST)                                \
     X(fencing, attached, REST, Filling, "NodeGone", NODE_LOST; o->attachment.deleting = true) \
-    X(fenced_copy, fill, END_EXPORT, Filling, "NodeGone", NODE_LOST;                          \
-      o->export.node = "node-3"; o->export.agent = true)                                      \
+    X(fenced_copy, fill, END_SECOND_AGENT, Filling, "NodeGone", NODE_LOST;                    \
+      o->second_agent.node = "node-3"; o->second_agent.agent = true)                          \
     X(fenced, fill, RECORD_FILL, Filling, "NodeGone", NODE_LOST;                              \
       o->agents.suitable_node = "node-2")                                                     \
     X(fenced_worker, worker, CREATE_WORKER, Filling, "WorkerStarting", NODE_LOST;             \

@@ -217,7 +217,7 @@ TEST(a_populated_volume_is_handed_over)
 }
 
 #define MAY_FALL_BACK (o->worker.has_template = true, o->class.direct = false)
-#define POD_DELETED   (o->worker.deleting = true, o->export.node = "node-2")
+#define POD_DELETED   (o->worker.deleting = true, o->second_agent.node = "node-2")
 #define IDLE_UPLOAD   (o->fill.state = DC_FILL_FAILED, o->fill.use = DC_USE_IDLE)
 
 TEST(a_writer_is_replaced_with_the_right_facts)
@@ -244,12 +244,12 @@ TEST(a_writer_is_replaced_with_the_right_facts)
     CASE("its client has arrived", deferred, o->temporary_pvc.upload_in_progress = true,
          plan_acquire_deferred(o, a) && IS(a->provisioner, "csi.example"));
     CASE("its waiting agent is silent", worker,
-         (o->export.node = "node-2", o->export.agent = true, o->export.contact_failures = 1,
-          o->export.at_ms = AT_MS),
-         plan_end_export(o, a) && DOES(REST));
+         (o->second_agent.node = "node-2", o->second_agent.agent = true,
+          o->second_agent.contact_failures = 1, o->second_agent.at_ms = AT_MS),
+         plan_end_second_agent(o, a) && DOES(REST));
     CASE("waiting for it fails again", failed,
-         (o->claim.source_kind = "Upload", o->export.node = "node-2", o->export.agent = true,
-          o->fruitless_tries = 2),
+         (o->claim.source_kind = "Upload", o->second_agent.node = "node-2",
+          o->second_agent.agent = true, o->fruitless_tries = 2),
          plan_await_upload_client(o, a) && a->wait_ms == dc_plan_backoff_ms(3, o->jitter));
     CASE("the PVC's own agent probes", consumer,
          (o->probe.state = DC_PROBE_NONE, o->agents.any_node = "node-2"),

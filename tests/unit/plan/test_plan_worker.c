@@ -8,9 +8,9 @@
 
 #define NO_POD(o) ((o)->worker.state = DC_WORKER_NONE)
 /* `on` is the node of the waiting agent. */
-#define UPLOAD(o, on)                                            \
-    ((o)->claim.source_kind = "Upload", (o)->export.node = (on), \
-     (o)->export.agent = (on)[0] != '\0')
+#define UPLOAD(o, on)                                                  \
+    ((o)->claim.source_kind = "Upload", (o)->second_agent.node = (on), \
+     (o)->second_agent.agent = (on)[0] != '\0')
 #define POD(o, to, why)                                                                      \
     ((o)->worker.state = (to), (o)->worker.reason = (why), (o)->worker.message = "so it is", \
      (o)->worker.started = (to) == DC_WORKER_ENDED)
@@ -112,7 +112,7 @@
       DEFERRED(o); o->agents.any_node = "")                                                    \
     X(upload_no_volume, worker, START_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);          \
       DEFERRED(o))                                                                             \
-    X(upload_no_volume_deleted, working, END_EXPORT, Failed, "ClaimDeleted",                   \
+    X(upload_no_volume_deleted, working, END_SECOND_AGENT, Failed, "ClaimDeleted",             \
       UPLOAD(o, "node-2");                                                                     \
       NO_POD(o); DEFERRED(o); o->claim.deleting = true)                                        \
     X(upload_pod_there, worker, START_FILL, Filling, "Filling", UPLOAD(o, ""))                 \
@@ -120,11 +120,11 @@
     X(upload_silent, worker, REST, Filling, "AgentUnreachable", UPLOAD(o, "node-2");           \
       NO_POD(o); o->fill.contact_failures = 1; o->fill.at_ms = AT_MS)                          \
     X(upload_agent_away, worker, REST, Filling, "AgentLost", UPLOAD(o, "node-2"); NO_POD(o);   \
-      o->export.agent = false)                                                                 \
+      o->second_agent.agent = false)                                                           \
     X(upload_node_down, worker, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);         \
-      o->export.agent = false; o->export.down = true)                                          \
+      o->second_agent.agent = false; o->second_agent.down = true)                              \
     X(upload_no_agent_left, worker, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);     \
-      o->export.agent = false; o->export.gone = true; o->agents.any_node = "")                 \
+      o->second_agent.agent = false; o->second_agent.gone = true; o->agents.any_node = "")     \
     X(upload_unsent, working, REST, Filling, "WaitingForUpload", UPLOAD(o, "node-2");          \
       NO_POD(o); o->fill.use = DC_USE_NOT_YET)                                                 \
     X(upload_unsent_pod_left, working, DELETE_WORKER, Filling, "WaitingForUpload",             \
@@ -146,38 +146,39 @@
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(upload_begun, worker, CREATE_WORKER, Filling, "WorkerStarting", UPLOAD(o, "node-2");     \
       NO_POD(o); o->temporary_pvc.upload_in_progress = true)                                   \
-    X(upload_taken_over, working, END_EXPORT, Filling, "Filling", UPLOAD(o, "node-2");         \
+    X(upload_taken_over, working, END_SECOND_AGENT, Filling, "Filling", UPLOAD(o, "node-2");   \
       o->temporary_pvc.upload_in_progress = true)                                              \
     X(upload_not_let_go, working, REST, Filling, "AgentUnreachable", UPLOAD(o, "node-2");      \
-      o->temporary_pvc.upload_in_progress = true; o->export.contact_failures = 1;              \
-      o->export.at_ms = AT_MS)                                                                 \
+      o->temporary_pvc.upload_in_progress = true; o->second_agent.contact_failures = 1;        \
+      o->second_agent.at_ms = AT_MS)                                                           \
     X(upload_fills, working, REST, Filling, "Filling", UPLOAD(o, "node-2");                    \
-      o->temporary_pvc.upload_in_progress = o->export.has_ended = true)                        \
+      o->temporary_pvc.upload_in_progress = o->second_agent.has_ended = true)                  \
     X(upload_pauses, working, RECORD_FILL, Filling, "WaitingForUpload", UPLOAD(o, "node-2");   \
-      o->temporary_pvc.upload_in_progress = o->export.has_ended = o->fill.retryable = true;    \
+      o->temporary_pvc.upload_in_progress = o->second_agent.has_ended = o->fill.retryable =    \
+          true;                                                                                \
       o->fill.state = DC_FILL_FAILED; o->fill.use = DC_USE_IDLE)                               \
     X(upload_pauses_no_agent, working, RECORD_FILL, Filling, "WaitingForUpload",               \
       UPLOAD(o, "");                                                                           \
       o->temporary_pvc.upload_in_progress = o->fill.retryable = true;                          \
       o->fill.state = DC_FILL_FAILED; o->fill.use = DC_USE_IDLE; o->agents.any_node = "")      \
-    X(upload_deleted, working, END_EXPORT, Failed, "ClaimDeleted", UPLOAD(o, "node-2");        \
+    X(upload_deleted, working, END_SECOND_AGENT, Failed, "ClaimDeleted", UPLOAD(o, "node-2");  \
       NO_POD(o); o->claim.deleting = true)                                                     \
     X(upload_deleted_agent_away, working, DROP_FINALIZER, Failed, "ClaimDeleted",              \
       UPLOAD(o, "node-2");                                                                     \
-      NO_POD(o); o->claim.deleting = true; o->export.agent = false)                            \
+      NO_POD(o); o->claim.deleting = true; o->second_agent.agent = false)                      \
     X(upload_deleted_no_volume, worker, DROP_FINALIZER, Failed, "ClaimDeleted",                \
       UPLOAD(o, "node-2");                                                                     \
       NO_POD(o); o->claim.deleting = true; o->temporary_pvc.volume_name = "")                  \
-    X(upload_let_go_later, working, END_EXPORT, Filling, "AgentUnreachable",                   \
+    X(upload_let_go_later, working, END_SECOND_AGENT, Filling, "AgentUnreachable",             \
       UPLOAD(o, "node-2");                                                                     \
-      o->temporary_pvc.upload_in_progress = true; o->export.contact_failures = 1)              \
+      o->temporary_pvc.upload_in_progress = true; o->second_agent.contact_failures = 1)        \
     X(upload_silent_again, worker, START_FILL, Filling, "AgentUnreachable",                    \
       UPLOAD(o, "node-2");                                                                     \
       NO_POD(o); o->fill.contact_failures = 1)                                                 \
     X(upload_of_no_use, working, RECORD_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);        \
       o->fill.state = DC_FILL_FAILED; o->fill.use = DC_USE_IDLE)                               \
     X(upload_pod_lost, working, RECORD_FILL, Filling, "WorkerDeleted", UPLOAD(o, "node-2");    \
-      NO_POD(o); o->temporary_pvc.upload_in_progress = o->export.has_ended = true)             \
+      NO_POD(o); o->temporary_pvc.upload_in_progress = o->second_agent.has_ended = true)       \
     /* It does not run yet. */                                                                 \
     X(starting, worker, REST, Filling, "WorkerStarting", POD(o, DC_WORKER_WAITS, ""))          \
     X(unschedulable, worker, REST, Filling, "WorkerUnschedulable",                             \
