@@ -606,7 +606,7 @@ static void warn_if_running(struct cli_session *s, const json_t *target)
     dc_autojson json_t *workload = NULL;
     enum dc_kube_kind kind;
 
-    if (name && dc_ws_parse_source_kind(target, &kind) && kind != DC_KUBE_PVC &&
+    if (name && dc_workload_parse_source_kind(target, &kind) && kind != DC_KUBE_PVC &&
         cli_get(s, kind, name, &workload, &(struct dc_err){0}) == DC_KUBE_DONE &&
         (dc_json_int(workload, "spec.replicas") > 0 || dc_json_bool(workload, "status.ready")))
         cli_notify(s, "warning: %s %s is running, so this restore will fail. Add --stop",

@@ -75,7 +75,8 @@ static char *run_on_mount(struct cli_session *s, const json_t *pod, const char *
 
 static bool has_mounted(const json_t *pod, const char *claim)
 {
-    return dc_json_text_is(pod, "status.phase", "Running") && dc_ws_pod_uses_pvc(pod, claim);
+    return dc_json_text_is(pod, "status.phase", "Running") &&
+           dc_workload_pod_uses_pvc(pod, claim);
 }
 
 static const json_t *find_running_user(const json_t *pods, const char *claim)
@@ -418,16 +419,16 @@ int cli_check_files_of_snapshot(struct cli_session *s, const json_t *spec, struc
     dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC), *workload = NULL;
     dc_autojson json_t *classes = cli_try_list(s, DC_KUBE_STORAGECLASS);
     dc_autojson json_t *pods = cli_try_list(s, DC_KUBE_POD);
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     enum dc_kube_kind kind;
     const json_t *name;
     size_t i;
 
-    if (dc_ws_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
+    if (dc_workload_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
         cli_get(s, kind, dc_json_str(source, "name"), &workload, &(struct dc_err){0}) !=
             DC_KUBE_DONE)
         return 0;
-    if (!dc_ws_find_volumes(source, workload, claims, &used))
+    if (!dc_workload_find_volumes(source, workload, claims, &used))
         return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
     json_array_foreach (used.claims, i, name) {
         const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));

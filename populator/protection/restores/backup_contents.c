@@ -77,7 +77,7 @@ static json_t *list_used_claims(const json_t *restore, const json_t *workload,
 static bool label_vm_state(json_t *claim, const json_t *stored, const json_t *recorded)
 {
     const char *vm = dc_json_label(json_object_get(stored, "claim"), DC_LABEL_VM_STATE);
-    char legacy[DC_WS_SOURCE_SIZE];
+    char legacy[DC_WORKLOAD_SOURCE_SIZE];
 
     (void)snprintf(legacy, sizeof legacy, DC_LABEL_VM_STATE "-%s", dc_name(recorded));
     if (dc_json_text_is(stored, "claimName", legacy))
@@ -117,7 +117,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
         has_roles ? json_object_get(contents, "workload") : NULL, f->workload, r);
     dc_autojson json_t *used =
         target_selects ? list_used_claims(restore, f->workload, contents) : NULL;
-    char target[DC_WS_SOURCE_SIZE];
+    char target[DC_WORKLOAD_SOURCE_SIZE];
     const json_t *volume;
     size_t i;
 
@@ -132,7 +132,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
     return dc_wr_refuse(r, "TargetExists",
                         "%s exists, and backup %s contains none of its PVCs; to create a copy, "
                         "choose an unused name",
-                        dc_ws_source_text(dc_json_at(restore, "spec.target"), target),
+                        dc_workload_source_text(dc_json_at(restore, "spec.target"), target),
                         dc_json_str(restore, "spec.backup.name"));
 }
 
@@ -163,7 +163,7 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
                                  : json_object_get(contents, "workload");
     dc_autojson json_t *status =
         json_pack("{sO*}", "revisions", json_object_get(contents, "revisions"));
-    char target[DC_WS_SOURCE_SIZE];
+    char target[DC_WORKLOAD_SOURCE_SIZE];
     enum dc_kube_kind kind;
 
     if (!workload && dc_wr_get_workload_kind(restore, &kind)) {
@@ -171,7 +171,7 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
                            "%s does not exist in this namespace, and backup %s contains only "
                            "PVCs; restore them with target.kind PersistentVolumeClaim (without "
                            "--to)",
-                           dc_ws_source_text(dc_json_at(restore, "spec.target"), target),
+                           dc_workload_source_text(dc_json_at(restore, "spec.target"), target),
                            dc_json_str(restore, "spec.backup.name"));
         return NULL;
     }

@@ -63,8 +63,8 @@ static bool detach_from_original_owners(json_t *claim, const char *name, const j
     dc_remove_own_selector(claim);
     return replace_existing_value(dc_json_at(claim, "metadata.annotations"),
                                   DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL) &&
-           replace_existing_value(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF,
-                                  vm) &&
+           replace_existing_value(dc_json_at(claim, "metadata.labels"),
+                                  DC_WORKLOAD_LABEL_STATE_OF, vm) &&
            (!dc_json_text_is(target, "kind", "PersistentVolumeClaim") ||
             dc_json_put(claim, "standalone", json_true()));
 }

@@ -222,7 +222,7 @@ static const char *find_pod_using_pvc(const json_t *pods, const char *claim)
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if (dc_ws_pod_uses_pvc(pod, claim))
+        if (dc_workload_pod_uses_pvc(pod, claim))
             return dc_json_text_or_empty(pod, "metadata.name");
     return NULL;
 }
@@ -482,7 +482,7 @@ static bool warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
 
     json_array_foreach (strcmp(n->from, n->to) != 0 ? json_object_get(status, "volumes") : NULL,
                         i, volume)
-        if (dc_json_label(json_object_get(volume, "claim"), DC_WS_LABEL_STATE_OF))
+        if (dc_json_label(json_object_get(volume, "claim"), DC_WORKLOAD_LABEL_STATE_OF))
             return dc_json_put(
                 status, "warning",
                 json_string("the copy starts with an empty TPM and without UEFI variables, so "

@@ -38,7 +38,8 @@ static bool covers_workload(const struct dc_wr_observation *s)
 }
 
 /* Lists the PVCs of the workload as it will start. An existing one keeps its replicas. */
-static bool list_future_claims(const struct dc_wr_observation *s, struct dc_ws_volumes *ret)
+static bool list_future_claims(const struct dc_wr_observation *s,
+                               struct dc_workload_volumes *ret)
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload"), *volume;
     dc_autojson json_t *workload = json_deep_copy(s->workload ? s->workload : wanted);
@@ -52,7 +53,8 @@ static bool list_future_claims(const struct dc_wr_observation *s, struct dc_ws_v
                       json_object_set(json_object_get(workload, "spec"), "template",
                                       dc_json_at(wanted, "spec.template")) != 0))
         return false;
-    return dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims, ret);
+    return dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims,
+                                    ret);
 }
 
 static const char *find_unrestored_claim(const struct dc_wr_observation *s, const json_t *names)
@@ -109,8 +111,8 @@ static bool check_roles(struct dc_wr_observation *s)
 
     json_array_foreach (dc_json_at(s->restore, "status.workload.spec.template.spec.volumes"), i,
                         volume) {
-        const char *was = dc_ws_get_claim_name(volume);
-        const char *is = dc_ws_get_claim_name(dc_wr_find_same_role(present, volume));
+        const char *was = dc_workload_get_claim_name(volume);
+        const char *is = dc_workload_get_claim_name(dc_wr_find_same_role(present, volume));
 
         if (was && is && strcmp(was, is) != 0)
             (void)dc_wr_refuse(&s->observed.objection, "VolumesChanged",
@@ -175,7 +177,7 @@ static const char *find_excluded_claim(const json_t *snapshot)
 
 bool dc_wr_check_ages(struct dc_wr_observation *s)
 {
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
     if (!check_roles(s) || (covers_workload(s) && !list_future_claims(s, &used)))
         return false;

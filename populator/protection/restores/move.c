@@ -208,7 +208,7 @@ static bool has_pod_on(const struct move_preparation *m, const char *claim, cons
 
     json_array_foreach (m->f->pods, i, pod)
         if (dc_json_text_is(pod, "spec.nodeName", dc_name(node)) &&
-            dc_ws_pod_uses_pvc(pod, claim))
+            dc_workload_pod_uses_pvc(pod, claim))
             return true;
     return false;
 }

@@ -92,7 +92,7 @@ void dc_wr_clear_vm_identity(json_t *vm);
 /*
  * KubeVirt creates a template's missing DataVolume only if the source still exists and may be
  * cloned, but adopts an existing DataVolume unconditionally. For TPM and UEFI state, it uses
- * the first PVC that it finds with the label DC_WS_LABEL_STATE_OF.
+ * the first PVC that it finds with the label DC_WORKLOAD_LABEL_STATE_OF.
  */
 
 /*

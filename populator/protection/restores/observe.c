@@ -31,12 +31,12 @@ static bool is_blocking_pod(const json_t *pod, const struct dc_wr_observation *s
 
         if (v->turn != DC_GROUP_CURRENT)
             continue;
-        if ((v->claim.is == DC_WR_OLD && dc_ws_pod_holds_pvc(pod, v->name)) ||
-            (v->copy.exists && dc_ws_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
+        if ((v->claim.is == DC_WR_OLD && dc_workload_pod_holds_pvc(pod, v->name)) ||
+            (v->copy.exists && dc_workload_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
             return true;
     }
     json_array_foreach (states, i, claim)
-        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)))
+        if (dc_workload_pod_uses_pvc(pod, dc_name(claim)))
             return true;
     return false;
 }
@@ -165,7 +165,7 @@ static bool restores_whole_workload(const json_t *restore)
 
 static void add_unrestored_pvc(struct dc_wr_observation *s, json_t *name)
 {
-    if (json_array_size(s->not_restored) == DC_WS_VOLUMES)
+    if (json_array_size(s->not_restored) == DC_WORKLOAD_VOLUMES)
         return;
     (void)json_array_append(s->not_restored, name);
     add_to_list(s->not_restored_text, sizeof s->not_restored_text, "", json_string_value(name));
@@ -190,7 +190,7 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
 {
     const json_t *workload =
         s->workload ? s->workload : dc_json_at(s->restore, "status.workload");
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     json_t *each;
     size_t i;
 
@@ -200,8 +200,8 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
         list_excluded_pvcs(s);
         return;
     }
-    if (!dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload, s->related->claims,
-                            &used))
+    if (!dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
+                                  s->related->claims, &used))
         return;
     json_array_foreach (used.claims, i, each) {
         const char *name = json_string_value(each);
@@ -233,7 +233,7 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
     *o = (struct dc_wr_observed){
         .phase = dc_wr_parse_phase(dc_json_text_or_empty(status, "phase")),
         .volumes = ret->volumes,
-        .n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES),
+        .n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WORKLOAD_VOLUMES),
         .has_finalizer = dc_kube_has_finalizer(restore, DC_WR_FINALIZER),
         .deleting = dc_json_is_deleting(restore),
         .namespace_deleting = dc_json_is_deleting(related->namespace),

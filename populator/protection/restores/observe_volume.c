@@ -119,7 +119,8 @@ static bool is_used_by_pod(const struct dc_wr_observation *s, const char *claim)
     /* A pod that has finished and is being deleted is one that the move has stopped. */
     json_array_foreach (s->related->pods, i, pod)
         if (dc_json_str(pod, "spec.nodeName") &&
-            (dc_json_is_deleting(pod) ? dc_ws_pod_uses_pvc : dc_ws_pod_holds_pvc)(pod, claim))
+            (dc_json_is_deleting(pod) ? dc_workload_pod_uses_pvc
+                                      : dc_workload_pod_holds_pvc)(pod, claim))
             return true;
     return false;
 }

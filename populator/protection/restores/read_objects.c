@@ -194,7 +194,7 @@ static void read_references(struct dc_outcome *out, const json_t *restore,
         return;
     json_array_foreach (dc_json_at(related->snapshot, "status.references"), i, reference) {
         request.ref.name = dc_json_text_or_empty(reference, "name");
-        if (i < DC_WS_REFERENCES && find_kind(reference, &request.ref.kind))
+        if (i < DC_WORKLOAD_REFERENCES && find_kind(reference, &request.ref.kind))
             read_object(out, related, &request, (struct dc_wr_read){REFERENCE, reference});
     }
 }
@@ -322,12 +322,12 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
     }
     read_volumes(out, restore, related);
     read_pod_revisions(out, restore, related);
-    for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
+    for (size_t i = 0; i < DC_WORKLOAD_MATCHERS; i++) {
         ref.name =
             dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");
         read_named(out, related, REVISION, ref);
         /* The undo snapshot records the revisions that the VM has at present. */
-        ref.name = dc_ws_revision_name(related->workload, dc_ws_matcher(i));
+        ref.name = dc_workload_revision_name(related->workload, dc_workload_matcher(i));
         read_named(out, related, REVISION, ref);
     }
     ref.kind = DC_KUBE_WORKLOADSNAPSHOT;

@@ -68,8 +68,8 @@ struct dc_wr_observation {
         const json_t *pending_pv; /* The new PV, while it is being populated. */
         const json_t *old_pv;     /* The PV of the PVC that is replaced. */
         struct dc_permit permit;  /* What the restore may do with the new PV. */
-    } objects[DC_WS_VOLUMES];
-    struct dc_wr_volume volumes[DC_WS_VOLUMES];
+    } objects[DC_WORKLOAD_VOLUMES];
+    struct dc_wr_volume volumes[DC_WORKLOAD_VOLUMES];
     const json_t *undo; /* This restore's undo snapshot, or NULL. */
     char undo_name[DC_WR_UNDO_NAME_SIZE], undo_problem[DC_WS_TEXT_SIZE];
     /* An owned array of the workload's PVC names that the snapshot lacks. */

@@ -28,7 +28,7 @@ bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, 
 
 bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
 {
-    return dc_ws_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
+    return dc_workload_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
            *ret != DC_KUBE_PVC;
 }
 
@@ -54,11 +54,11 @@ const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *c
 json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
                                  const json_t *claims)
 {
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
     if (!dc_json_str(restore, "spec.target.name"))
         return json_incref(dc_json_at(restore, "spec.claimNames"));
-    return dc_ws_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used)
+    return dc_workload_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used)
                ? json_incref(used.claims)
                : NULL;
 }
@@ -101,16 +101,16 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
     dc_autojson json_t *used = dc_wr_list_target_claims(restore, f->workload, f->claims);
     dc_autojson json_t *status = json_object();
     const json_t *names = chosen ? chosen : used;
-    char text[DC_WS_SOURCE_SIZE];
+    char text[DC_WORKLOAD_SOURCE_SIZE];
     enum dc_kube_kind kind;
     size_t i;
 
-    (void)dc_ws_source_text(target, text);
+    (void)dc_workload_source_text(target, text);
     if (dc_wr_get_workload_kind(restore, &kind) && !f->workload)
         (void)dc_wr_refuse(r, "TargetNotFound", "%s does not exist in this namespace", text);
-    else if (json_array_size(names) == 0 || json_array_size(names) > DC_WS_VOLUMES)
+    else if (json_array_size(names) == 0 || json_array_size(names) > DC_WORKLOAD_VOLUMES)
         (void)dc_wr_refuse(r, "ClaimNotFound", "%s must have between 1 and %d PVCs", text,
-                           DC_WS_VOLUMES);
+                           DC_WORKLOAD_VOLUMES);
     json_array_foreach (names, i, name) {
         if (!r->reason && !dc_json_strings_contain(used, json_string_value(name)))
             (void)dc_wr_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,

@@ -216,8 +216,9 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
             return NULL;
     if (s->workload && !dc_json_put(status, "workload", dc_wr_record_previous_workload(s)))
         return NULL;
-    return dc_ws_add_revisions(status, s->workload, s->related->revisions) ? dc_steal(status)
-                                                                           : NULL;
+    return dc_workload_add_revisions(status, s->workload, s->related->revisions)
+               ? dc_steal(status)
+               : NULL;
 }
 
 bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,

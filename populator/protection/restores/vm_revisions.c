@@ -30,7 +30,7 @@ static bool add_revision(json_t *status, const json_t *snapshot, const json_t *v
     json_t *wanted = json_object_get(dc_json_at(status, "workload.spec"), matcher);
     const json_t *recorded =
         dc_json_find(dc_json_at(snapshot, "status.revisions"), "of", matcher);
-    const char *current = dc_ws_revision_name(vm, matcher);
+    const char *current = dc_workload_revision_name(vm, matcher);
 
     if (!wanted || (current && dc_json_text_is(recorded, "name", current)))
         return true;
@@ -48,8 +48,8 @@ static bool add_revision(json_t *status, const json_t *snapshot, const json_t *v
 
 bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *vm)
 {
-    for (size_t i = 0; i < DC_WS_MATCHERS; i++)
-        if (!add_revision(status, snapshot, vm, dc_ws_matcher(i)))
+    for (size_t i = 0; i < DC_WORKLOAD_MATCHERS; i++)
+        if (!add_revision(status, snapshot, vm, dc_workload_matcher(i)))
             return false;
     return true;
 }

@@ -61,7 +61,7 @@ json_t *dc_wr_data_volume_patch(const json_t *data_volume)
 
 static bool is_state_pvc_of_vm(const json_t *claim, const char *vm)
 {
-    const char *of = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
+    const char *of = dc_json_label(claim, DC_WORKLOAD_LABEL_STATE_OF);
 
     return of && vm && strcmp(of, vm) == 0;
 }
@@ -69,7 +69,7 @@ static bool is_state_pvc_of_vm(const json_t *claim, const char *vm)
 bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim)
 {
     const json_t *volumes = dc_json_at(restore, "status.volumes"), *volume;
-    const char *vm = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
+    const char *vm = dc_json_label(claim, DC_WORKLOAD_LABEL_STATE_OF);
     size_t i;
 
     if (!vm || dc_json_is_deleting(claim) ||
@@ -84,10 +84,10 @@ bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim)
 /* An inactive state PVC has no label. KubeVirt names it "persistent-state-for-VM[-SUFFIX]". */
 bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm)
 {
-    static const char prefix[] = DC_WS_LABEL_STATE_OF "-";
+    static const char prefix[] = DC_WORKLOAD_LABEL_STATE_OF "-";
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
     const char *vm_name = dc_json_text_or_empty(vm, "metadata.name");
-    const bool is_inactive = !dc_json_label(claim, DC_WS_LABEL_STATE_OF) &&
+    const bool is_inactive = !dc_json_label(claim, DC_WORKLOAD_LABEL_STATE_OF) &&
                              strncmp(name, prefix, strlen(prefix)) == 0 &&
                              strncmp(name + strlen(prefix), vm_name, strlen(vm_name)) == 0;
 
@@ -98,8 +98,8 @@ bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm)
 const char *dc_wr_find_missing_state_label(const json_t *volume, const json_t *claim)
 {
     return claim && dc_json_bool(volume, "reused") &&
-                   !dc_json_label(claim, DC_WS_LABEL_STATE_OF)
-               ? dc_json_label(json_object_get(volume, "claim"), DC_WS_LABEL_STATE_OF)
+                   !dc_json_label(claim, DC_WORKLOAD_LABEL_STATE_OF)
+               ? dc_json_label(json_object_get(volume, "claim"), DC_WORKLOAD_LABEL_STATE_OF)
                : NULL;
 }
 
@@ -107,5 +107,5 @@ json_t *dc_wr_state_label_patch(const json_t *claim, const char *vm)
 {
     return json_pack("{s{ss s{ss?}}}", "metadata", "uid",
                      dc_json_text_or_empty(claim, "metadata.uid"), "labels",
-                     DC_WS_LABEL_STATE_OF, vm);
+                     DC_WORKLOAD_LABEL_STATE_OF, vm);
 }

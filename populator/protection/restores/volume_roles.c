@@ -66,10 +66,10 @@ static bool add_pair(struct matching *m, const char *claim, json_t *stored, bool
 static const char *find_successor(const struct matching *m, const json_t *volume,
                                   const json_t *stored)
 {
-    const char *was = dc_ws_get_claim_name(volume);
+    const char *was = dc_workload_get_claim_name(volume);
 
     return was && dc_json_text_is(stored, "claimName", was)
-               ? dc_ws_get_claim_name(dc_wr_find_same_role(m->workload, volume))
+               ? dc_workload_get_claim_name(dc_wr_find_same_role(m->workload, volume))
                : NULL;
 }
 
@@ -141,7 +141,8 @@ bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *
 
     json_array_foreach (volumes, i, volume) {
         const json_t *present = dc_wr_find_same_role(workload, volume);
-        const char *old = dc_ws_get_claim_name(volume), *new = dc_ws_get_claim_name(present);
+        const char *old = dc_workload_get_claim_name(volume),
+                   *new = dc_workload_get_claim_name(present);
 
         if (is_left_out(status, old) && is_left_out(status, new) && strcmp(old, new) != 0 &&
             (!replace_data_volume_template(wanted, old, workload, new) ||

@@ -106,7 +106,7 @@ static bool uses_any_volume(const json_t *pod, const json_t *volumes)
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+        if (dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             return true;
     return false;
 }

@@ -242,7 +242,7 @@ json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume)
 
     (void)json_object_del(spec, "volumeName"); /* May be absent. */
     (void)json_object_del(spec, "dataSource");
-    if (!dc_ws_declared_source(claim))
+    if (!dc_workload_declared_source(claim))
         (void)json_object_del(spec, "dataSourceRef");
     return json_pack("{s{so* so*} sO}", "metadata", "labels", record_claim_labels(claim),
                      "annotations", record_pvc_annotations(claim, volume), "spec", spec);
@@ -354,7 +354,7 @@ static bool is_replaced_pvc(const json_t *snapshot, const json_t *claim, const j
     if (!dc_json_is_deleting(claim) || !dc_json_at(snapshot, "spec.source.selector"))
         return false;
     json_array_foreach (pods, i, pod)
-        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)))
+        if (dc_workload_pod_uses_pvc(pod, dc_name(claim)))
             return false;
     return true;
 }
@@ -421,7 +421,8 @@ static size_t count_pods_without_hooks(const json_t *status, const json_t *pods,
         bool uses = false;
 
         json_array_foreach (json_object_get(status, "volumes"), j, volume)
-            uses = uses || dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName"));
+            uses = uses ||
+                   dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName"));
         if (!uses || dc_json_find(json_object_get(status, "preHooks"), "podName", name))
             continue;
         *ret_name = name;
@@ -496,11 +497,11 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
 {
     const json_t *excluded = choose_excluded_volume(status);
 
-    if (found > DC_WS_VOLUMES)
+    if (found > DC_WORKLOAD_VOLUMES)
         return set_refusal(
             r, "TooManyVolumes",
             "%s has more than %d PVCs; take several snapshots, each with a selector", source,
-            DC_WS_VOLUMES);
+            DC_WORKLOAD_VOLUMES);
     if (json_array_size(json_object_get(status, "volumes")) > 0)
         return true;
     if (excluded)
@@ -525,7 +526,7 @@ static void remove_indication(json_t *status, const char *indication)
  */
 static bool add_references(json_t *status, const json_t *workload)
 {
-    dc_autojson json_t *references = dc_ws_find_references(workload);
+    dc_autojson json_t *references = dc_workload_find_references(workload);
 
     remove_indication(status, "ReferencesNotIncluded");
     (void)json_object_del(status, "references"); /* May be absent. */
@@ -588,7 +589,7 @@ static json_t *list_claims(const json_t *found, const struct dc_ws_findings *f)
     dc_autojson json_t *template = running.template;
 
     json_array_foreach (dc_json_at(template, "spec.volumes"), i, volume) {
-        const char *name = dc_ws_get_claim_name(volume);
+        const char *name = dc_workload_get_claim_name(volume);
 
         if (name && !dc_json_strings_contain(names, name) &&
             json_array_append_new(names, json_string(name)) != 0)
@@ -606,7 +607,7 @@ static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
 {
     bool is_vm =
         dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
-    dc_autojson json_t *pods = dc_ws_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
+    dc_autojson json_t *pods = dc_workload_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
     if (dc_json_at(snapshot, "spec.copy"))
         return (dc_group_count(status) > 1
@@ -617,17 +618,18 @@ static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
                           json_string(
                               "the pods are stopped while their volumes are captured"))) &&
                add_indications(status, NULL) &&
-               dc_ws_add_revisions(status, f->workload, f->revisions);
+               dc_workload_add_revisions(status, f->workload, f->revisions);
     if (is_vm)
         return pods && add_indications(status, pods) &&
                dc_ws_add_vm_hooks(status, f->workload, f->instance,
                                   dc_json_int(snapshot, "spec.freezeTimeoutSeconds")) &&
-               dc_ws_add_revisions(status, f->workload, f->revisions);
+               dc_workload_add_revisions(status, f->workload, f->revisions);
     return pods && add_hooks(status, pods, "pre", "preHooks") &&
            add_hooks(status, pods, "post", "postHooks") && add_indications(status, pods);
 }
 
-json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_volumes *found,
+json_t *dc_ws_build_initial_status(const json_t *snapshot,
+                                   const struct dc_workload_volumes *found,
                                    const struct dc_ws_findings *f, const char *now,
                                    struct dc_ws_refusal *refusal)
 {
@@ -635,15 +637,15 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
         json_pack("{ss sb ss}", "phase", "InProgress", "readyToUse", false, "startTime", now);
     dc_autojson json_t *names = list_claims(found->claims, f);
     size_t n = json_array_size(names);
-    char source[DC_WS_SOURCE_SIZE];
+    char source[DC_WORKLOAD_SOURCE_SIZE];
 
     refusal->reason = NULL;
-    (void)dc_ws_source_text(dc_json_at(snapshot, "spec.source"), source);
+    (void)dc_workload_source_text(dc_json_at(snapshot, "spec.source"), source);
     if (!status || !names ||
         (json_array_size(found->excluded) > 0 &&
          !dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded))))
         return NULL;
-    if ((n <= DC_WS_VOLUMES && !add_volumes(status, snapshot, names, f, refusal)) ||
+    if ((n <= DC_WORKLOAD_VOLUMES && !add_volumes(status, snapshot, names, f, refusal)) ||
         !check_volumes(status, source, n, refusal) ||
         !dc_json_put(status, "volumeGroupSnapshot",
                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||

@@ -14,7 +14,7 @@
 /* The objects read for a new snapshot. A member is NULL if the object does not exist. */
 struct dc_ws_findings {
     const json_t *workload; /* NULL if the source is only PVCs. */
-    const json_t *claims;   /* The PVCs passed to dc_ws_find_volumes(). */
+    const json_t *claims;   /* The PVCs passed to dc_workload_find_volumes(). */
     const json_t *pods;     /* All pods in the namespace. */
     const json_t *volumes;  /* PVs, keyed by PVC name. */
     const json_t *classes;  /* VolumeSnapshotClasses. */
@@ -51,7 +51,8 @@ struct dc_ws_refusal {
  * f->workload, and `now` is an RFC 3339 time. Returns NULL if the snapshot is refused
  * (refusal->reason is set) or if out of memory.
  */
-json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_volumes *found,
+json_t *dc_ws_build_initial_status(const json_t *snapshot,
+                                   const struct dc_workload_volumes *found,
                                    const struct dc_ws_findings *f, const char *now,
                                    struct dc_ws_refusal *refusal);
 

@@ -33,7 +33,7 @@ static const json_t *find_reference(const json_t *workload, const char *claim)
     size_t i;
 
     json_array_foreach (volumes, i, volume) {
-        const char *name = dc_ws_get_claim_name(volume);
+        const char *name = dc_workload_get_claim_name(volume);
 
         if (name && strcmp(name, claim) == 0)
             return volume;
@@ -218,20 +218,20 @@ static const json_t *find_predecessor(const struct successor *s, const struct dc
 
 static void index_by_source(const json_t *snapshot, struct dc_keys *ret)
 {
-    char key[DC_WS_SOURCE_SIZE];
+    char key[DC_WORKLOAD_SOURCE_SIZE];
 
     dc_keys_add(ret, dc_namespace(snapshot),
-                dc_ws_source_text(dc_json_at(snapshot, "spec.source"), key));
+                dc_workload_source_text(dc_json_at(snapshot, "spec.source"), key));
 }
 
 bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
                               const struct dc_ws_findings *f, json_t *status)
 {
     static const struct dc_index by_source = {DC_KUBE_WORKLOADSNAPSHOT, index_by_source};
-    char key[DC_WS_SOURCE_SIZE];
+    char key[DC_WORKLOAD_SOURCE_SIZE];
     const json_t *snapshots =
         dc_view_find(v, &by_source, dc_namespace(snapshot),
-                     dc_ws_source_text(dc_json_at(snapshot, "spec.source"), key));
+                     dc_workload_source_text(dc_json_at(snapshot, "spec.source"), key));
     bool is_stored = true;
     json_t *item;
     size_t i;

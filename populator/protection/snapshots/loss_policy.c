@@ -42,12 +42,12 @@ bool dc_ws_refuses_losses(struct dc_view *v, const json_t *snapshot)
 }
 
 /* The command line can name a workload, a single PVC, or all PVCs of a namespace. */
-static bool format_source_argument(const json_t *snapshot, char ret[DC_WS_SOURCE_SIZE])
+static bool format_source_argument(const json_t *snapshot, char ret[DC_WORKLOAD_SOURCE_SIZE])
 {
     const json_t *source = dc_json_at(snapshot, "spec.source");
     const char *name = dc_json_str(source, "name");
 
-    (void)snprintf(ret, DC_WS_SOURCE_SIZE, "%s/%s",
+    (void)snprintf(ret, DC_WORKLOAD_SOURCE_SIZE, "%s/%s",
                    name ? dc_json_text_or_empty(source, "kind") : "namespace",
                    name ? name : dc_namespace(snapshot));
     for (char *at = ret; *at != '/'; at++)
@@ -59,7 +59,7 @@ static bool format_source_argument(const json_t *snapshot, char ret[DC_WS_SOURCE
 const char *dc_ws_advise_on_losses(const json_t *snapshot, unsigned losses,
                                    char ret[DC_WS_TEXT_SIZE])
 {
-    char buffer[DC_SCHEDULED_NAME_SIZE], source[DC_WS_SOURCE_SIZE], names[DC_LOSSES_TEXT];
+    char buffer[DC_SCHEDULED_NAME_SIZE], source[DC_WORKLOAD_SOURCE_SIZE], names[DC_LOSSES_TEXT];
     const char *schedule = get_schedule_name(snapshot, buffer);
 
     (void)dc_losses_format(

@@ -50,12 +50,12 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
 {
     const json_t *source = dc_json_at(snapshot, "spec.source");
     const char *ns = dc_namespace(snapshot), *name = dc_json_str(source, "name");
-    dc_autobuf struct dc_buf labels = DC_BUF(DC_WS_SELECTOR_SIZE);
-    char field[DC_WS_SOURCE_SIZE];
+    dc_autobuf struct dc_buf labels = DC_BUF(DC_WORKLOAD_SELECTOR_SIZE);
+    char field[DC_WORKLOAD_SOURCE_SIZE];
     enum dc_kube_kind kind = DC_KUBE_PVC;
 
-    (void)dc_ws_parse_source_kind(source, &kind);
-    if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels) ||
+    (void)dc_workload_parse_source_kind(source, &kind);
+    if (!dc_workload_selector_text(json_object_get(source, "selector"), &labels) ||
         /* Exclude our temporary PVCs, which --copy-label may give the workload's labels. */
         (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "selector");
@@ -102,9 +102,9 @@ static bool is_last_page(const json_t *list)
 static void check_responses(const struct dc_answer *answers, size_t n, const json_t *snapshot,
                             struct dc_ws_refusal *ret)
 {
-    char source[DC_WS_SOURCE_SIZE];
+    char source[DC_WORKLOAD_SOURCE_SIZE];
 
-    (void)dc_ws_source_text(dc_json_at(snapshot, "spec.source"), source);
+    (void)dc_workload_source_text(dc_json_at(snapshot, "spec.source"), source);
     if (n > WORKLOAD && answers[WORKLOAD].answer == DC_KUBE_NOT_FOUND) {
         ret->reason = "SourceNotFound";
         (void)snprintf(
@@ -208,7 +208,8 @@ static bool is_used_by_replica(const struct dc_ws_source_reads *reads, const cha
     size_t i;
 
     json_array_foreach (reads->pods, i, pod)
-        if (dc_ws_pod_uses_pvc(pod, claim) && dc_ws_pod_is_replica(pod, reads->workload))
+        if (dc_workload_pod_uses_pvc(pod, claim) &&
+            dc_workload_pod_is_replica(pod, reads->workload))
             return true;
     return false;
 }
@@ -232,8 +233,8 @@ static void read_volumes(const struct dc_ws_source_reads *reads, const json_t *n
     json_array_foreach (revisions, i, each)
         dc_read(out, dc_workload_get_revision_kind(workload), dc_namespace(workload),
                 json_string_value(each));
-    for (i = 0; i < DC_WS_MATCHERS; i++) {
-        const char *revision = dc_ws_revision_name(workload, dc_ws_matcher(i));
+    for (i = 0; i < DC_WORKLOAD_MATCHERS; i++) {
+        const char *revision = dc_workload_revision_name(workload, dc_workload_matcher(i));
 
         if (revision && dc_kube_is_name(revision))
             dc_read(out, DC_KUBE_REVISION, dc_namespace(workload), revision);
@@ -308,8 +309,8 @@ static json_t *index_responses(const struct dc_view *v, enum dc_kube_kind kind,
 
 /* Returns NULL if the snapshot is refused, or if out of memory. */
 static json_t *build_status(struct dc_view *v, const json_t *snapshot,
-                            const struct dc_ws_volumes *found, const struct dc_ws_findings *f,
-                            struct dc_ws_refusal *refusal)
+                            const struct dc_workload_volumes *found,
+                            const struct dc_ws_findings *f, struct dc_ws_refusal *refusal)
 {
     dc_autojson json_t *status =
         dc_ws_build_initial_status(snapshot, found, f, v->now, refusal);
@@ -319,8 +320,8 @@ static json_t *build_status(struct dc_view *v, const json_t *snapshot,
 
 static void make_first_status(struct dc_view *v, const json_t *snapshot,
                               const struct dc_ws_source_reads *reads,
-                              const struct dc_ws_volumes *found, struct dc_ws_refusal *refusal,
-                              struct dc_outcome *out)
+                              const struct dc_workload_volumes *found,
+                              struct dc_ws_refusal *refusal, struct dc_outcome *out)
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions =
@@ -368,7 +369,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
 {
     const bool is_first = v->step == DC_WS_READING_SOURCE;
     DC_AUTO(dc_ws_source_reads_done) struct dc_ws_source_reads reads = take_reads(kept);
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
 
     if (is_first)
         check_responses(v->answers, v->n_answers, snapshot, refusal);
@@ -380,8 +381,8 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
         has_failed(v))
         return false;
     if ((is_first && !store_first_round(v, snapshot, &reads, out)) ||
-        !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload, reads.claims,
-                            &found) ||
+        !dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload,
+                                  reads.claims, &found) ||
         !dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
         return true;

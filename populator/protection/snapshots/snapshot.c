@@ -68,10 +68,10 @@ struct observation {
     /* status.volumes with the names of the group's members, or NULL until all are known. */
     const json_t *named;
     /* These arrays are in the order of status.volumes. */
-    const json_t *volume_snapshots[DC_WS_VOLUMES]; /* NULL if missing. */
-    struct dc_ws_copy copies[DC_WS_VOLUMES];
-    bool is_name_taken[DC_WS_VOLUMES];
-    struct dc_ws_volume volumes[DC_WS_VOLUMES];
+    const json_t *volume_snapshots[DC_WORKLOAD_VOLUMES]; /* NULL if missing. */
+    struct dc_ws_copy copies[DC_WORKLOAD_VOLUMES];
+    bool is_name_taken[DC_WORKLOAD_VOLUMES];
+    struct dc_ws_volume volumes[DC_WORKLOAD_VOLUMES];
 };
 
 /* --- Responses --- */
@@ -215,7 +215,7 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
     const struct dc_ws_group *g = &ret->observed.group;
 
     ret->observed.volumes = ret->volumes;
-    ret->observed.n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES);
+    ret->observed.n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WORKLOAD_VOLUMES);
     for (size_t i = 0; i < ret->observed.n_volumes; i++) {
         const json_t *volume = json_array_get(volumes, i);
         const json_t *object = g->used

@@ -32,7 +32,7 @@ static bool is_in_use(const json_t *pods, const char *claim)
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if (dc_ws_pod_uses_pvc(pod, claim))
+        if (dc_workload_pod_uses_pvc(pod, claim))
             return true;
     return false;
 }

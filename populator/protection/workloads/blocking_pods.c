@@ -15,7 +15,7 @@
 
 #define NAME_SIZE 320
 
-bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
+bool dc_workload_pod_holds_pvc(const json_t *pod, const char *claim)
 {
     const json_t *volume;
     size_t i;
@@ -26,7 +26,7 @@ bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
         if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) &&
             dc_json_text_or_empty(pod, "spec.nodeName")[0])
             return true;
-    return dc_ws_pod_uses_pvc(pod, claim);
+    return dc_workload_pod_uses_pvc(pod, claim);
 }
 
 /*
@@ -40,18 +40,18 @@ static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
     const char *name = dc_json_text_or_empty(deployment, "metadata.name");
     char expected[NAME_SIZE];
 
-    if (!hash || (dc_ws_pod_has_finished(pod) && !dc_json_is_deleting(pod)))
+    if (!hash || (dc_workload_pod_has_finished(pod) && !dc_json_is_deleting(pod)))
         return false;
     (void)snprintf(expected, sizeof expected, "%s-%s", name, hash);
     return dc_json_text_is(set, "name", expected);
 }
 
-bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
+bool dc_workload_pod_stops_with_workload(const json_t *pod, const json_t *workload)
 {
     if (!workload)
         return false;
     if (dc_workload_is_vm(workload))
-        return dc_ws_is_launcher_pod(pod, workload);
+        return dc_workload_is_launcher_pod(pod, workload);
     if (dc_json_text_is(workload, "kind", "Deployment"))
         return belongs_to_deployment(pod, workload);
     return dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
@@ -62,7 +62,7 @@ bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
  * A pod that is not restarted runs to completion, as in a Job or workflow. A DaemonSet would
  * bring back its latest template, and the other kinds stand for static pods and VMs.
  */
-const json_t *dc_ws_find_replacing_controller(const json_t *pod)
+const json_t *dc_workload_find_replacing_controller(const json_t *pod)
 {
     static const char *const others[] = {"DaemonSet", "Node", "Pod", "VirtualMachineInstance"};
     const json_t *owner;
@@ -77,17 +77,17 @@ const json_t *dc_ws_find_replacing_controller(const json_t *pod)
     return NULL;
 }
 
-bool dc_ws_pod_is_active(const json_t *pod)
+bool dc_workload_pod_is_active(const json_t *pod)
 {
-    return !dc_ws_pod_has_finished(pod) && !dc_json_is_deleting(pod);
+    return !dc_workload_pod_has_finished(pod) && !dc_json_is_deleting(pod);
 }
 
-bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
+bool dc_workload_pod_is_replica(const json_t *pod, const json_t *workload)
 {
-    return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload);
+    return dc_workload_pod_is_active(pod) && dc_workload_pod_stops_with_workload(pod, workload);
 }
 
-int64_t dc_ws_get_readiness_time(const json_t *pod)
+int64_t dc_workload_get_readiness_time(const json_t *pod)
 {
     const json_t *ready = dc_json_condition(pod, "Ready");
 
@@ -96,7 +96,7 @@ int64_t dc_ws_get_readiness_time(const json_t *pod)
 }
 
 /* Between restarts, some kubelets report the last exit instead of CrashLoopBackOff. */
-const char *dc_ws_find_container_problem(const json_t *container)
+const char *dc_workload_find_container_problem(const json_t *container)
 {
     static const char *const reasons[] = {"CrashLoopBackOff", "CreateContainerConfigError",
                                           "CreateContainerError", "ErrImageNeverPull",

@@ -28,7 +28,7 @@ static bool is_budget(const json_t *object)
 static bool covers_pod(const json_t *budget, const json_t *pod)
 {
     return dc_selector_matches(dc_json_at(budget, "spec.selector"), pod) &&
-           !dc_ws_pod_has_finished(pod);
+           !dc_workload_pod_has_finished(pod);
 }
 
 static int64_t count_missing_pods(const struct dc_stop *stop, const json_t *workload)
@@ -38,7 +38,8 @@ static int64_t count_missing_pods(const struct dc_stop *stop, const json_t *work
     size_t i;
 
     json_array_foreach (stop->pods, i, pod)
-        n -= dc_ws_pod_stops_with_workload(pod, workload) && !dc_ws_pod_has_finished(pod);
+        n -= dc_workload_pod_stops_with_workload(pod, workload) &&
+             !dc_workload_pod_has_finished(pod);
     return n;
 }
 

@@ -44,14 +44,14 @@ bool dc_group_advance(json_t *status)
 struct partition {
     const json_t *volumes;
     /* For each volume, 0 if it is unused, or else 1 + the index of its group's first volume. */
-    size_t sets[DC_WS_VOLUMES];
+    size_t sets[DC_WORKLOAD_VOLUMES];
 };
 
 /* Puts the volumes with these PVC names into one set. */
 static void join_claims(struct partition *p, const json_t *names)
 {
     const size_t n = json_array_size(p->volumes);
-    bool is_joined[DC_WS_VOLUMES + 1] = {0};
+    bool is_joined[DC_WORKLOAD_VOLUMES + 1] = {0};
     size_t first = 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -75,9 +75,9 @@ static void join_claims(struct partition *p, const json_t *names)
 static bool join_claims_of(struct partition *p, const char *kind, const json_t *user)
 {
     dc_autojson json_t *source = json_pack("{ss}", "kind", kind);
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    if (!source || !dc_ws_find_volumes(source, user, NULL, &used))
+    if (!source || !dc_workload_find_volumes(source, user, NULL, &used))
         return false;
     join_claims(p, used.claims);
     return true;
@@ -89,7 +89,7 @@ static bool join_replicas(struct partition *p, const json_t *workload)
     /* Without volumeClaimTemplates, all replicas use the same PVCs. */
     const int64_t n =
         DC_MIN(dc_workload_count_replicas(workload),
-               dc_json_at(workload, "spec.volumeClaimTemplates") ? DC_WS_VOLUMES : 1);
+               dc_json_at(workload, "spec.volumeClaimTemplates") ? DC_WORKLOAD_VOLUMES : 1);
 
     for (int64_t i = 0; i < n; i++) {
         json_t *spec = json_pack("{si s{sI} sO* sO*}", "replicas", 1, "ordinals", "start",
@@ -131,7 +131,7 @@ bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods
 
     /* An operation waits for a Job, which must not make it stop all replicas at once. */
     json_array_foreach (pods, i, each)
-        if (dc_ws_find_replacing_controller(each) && !join_claims_of(&p, "Pod", each))
+        if (dc_workload_find_replacing_controller(each) && !join_claims_of(&p, "Pod", each))
             return false;
     json_array_foreach (workloads, i, each) {
         /* All PVCs of a VM, including its state, stop together. */

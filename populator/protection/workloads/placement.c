@@ -53,8 +53,8 @@ static bool reaches_volumes(const struct dc_placement *p, const json_t *pod, con
     size_t i;
 
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
-        if (!dc_volume_fits_node(json_object_get(p->volumes, dc_ws_get_claim_name(volume)),
-                                 node))
+        if (!dc_volume_fits_node(
+                json_object_get(p->volumes, dc_workload_get_claim_name(volume)), node))
             return false;
     return true;
 }
@@ -134,7 +134,7 @@ static const char *check_other_pods(const struct dc_placement *p, const json_t *
     size_t i;
 
     json_array_foreach (p->stop->pods, i, other)
-        if (other != pod && dc_ws_pod_is_active(other) &&
+        if (other != pod && dc_workload_pod_is_active(other) &&
             conflicts_with_anti_affinity(p, other, spec, node))
             return "is ruled out by the pod's anti-affinity";
     return NULL;

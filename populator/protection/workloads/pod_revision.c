@@ -14,7 +14,7 @@
 
 static const char *get_revision_name(const json_t *workload, const json_t *pod)
 {
-    if (!dc_ws_pod_is_replica(pod, workload))
+    if (!dc_workload_pod_is_replica(pod, workload))
         return NULL;
     return dc_json_text_is(workload, "kind", "StatefulSet")
                ? dc_json_label(pod, DC_LABEL_REVISION)

@@ -76,7 +76,7 @@ static void observe_containers(const json_t *containers, struct findings *f,
     json_array_foreach (containers, i, container) {
         f->restarts += dc_json_int(container, "restartCount");
         if (!p->reason)
-            p->reason = dc_ws_find_container_problem(container);
+            p->reason = dc_workload_find_container_problem(container);
     }
 }
 
@@ -91,7 +91,7 @@ static struct readiness_problem observe_pod(const json_t *pod, struct findings *
 
     observe_containers(dc_json_at(pod, "status.initContainerStatuses"), f, &p);
     observe_containers(dc_json_at(pod, "status.containerStatuses"), f, &p);
-    if (f->now_s < dc_time_s(pod, "metadata.creationTimestamp") + DC_WS_FAILING_S)
+    if (f->now_s < dc_time_s(pod, "metadata.creationTimestamp") + DC_WORKLOAD_FAILING_S)
         p.reason = NULL;
     return p;
 }
@@ -107,11 +107,11 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!dc_ws_pod_is_replica(pod, workload))
+        if (!dc_workload_pod_is_replica(pod, workload))
             continue;
         const struct readiness_problem own = observe_pod(pod, f);
 
-        changed_s = DC_MAX(changed_s, dc_ws_get_readiness_time(pod));
+        changed_s = DC_MAX(changed_s, dc_workload_get_readiness_time(pod));
         if (own.reason)
             problem = own;
         else
@@ -119,7 +119,8 @@ static void observe_workload(const struct dc_stop *stop, const json_t *workload,
     }
     /* A StatefulSet may create each pod only once the previous one is available. */
     if (!problem.reason && healthy == ready &&
-        f->now_s >= changed_s + dc_json_int(workload, "spec.minReadySeconds") + DC_WS_FAILING_S)
+        f->now_s >=
+            changed_s + dc_json_int(workload, "spec.minReadySeconds") + DC_WORKLOAD_FAILING_S)
         problem = (struct readiness_problem){"NoPods", dc_json_text_or_empty(workload, "kind"),
                                              dc_name(workload), "check its events"};
     if (problem.reason && healthy < wanted)

@@ -29,12 +29,12 @@ static bool is_failing(const json_t *pod, int64_t now_s)
     const json_t *container;
     size_t i;
 
-    if (!pod || !dc_ws_pod_is_active(pod) || dc_json_has_condition(pod, "Ready"))
+    if (!pod || !dc_workload_pod_is_active(pod) || dc_json_has_condition(pod, "Ready"))
         return false;
     json_array_foreach (dc_json_at(pod, "status.containerStatuses"), i, container)
-        if (dc_ws_find_container_problem(container))
+        if (dc_workload_find_container_problem(container))
             return true;
-    return now_s >= dc_ws_get_readiness_time(pod) + DC_WS_FAILING_S;
+    return now_s >= dc_workload_get_readiness_time(pod) + DC_WORKLOAD_FAILING_S;
 }
 
 static bool has_stopped(const struct dc_stop *stop)
@@ -64,7 +64,7 @@ static bool has_failing_pod(const struct dc_stop *stop, const json_t *set, int64
     size_t i;
 
     json_array_foreach (stop->pods, i, pod)
-        if (dc_ws_pod_is_replica(pod, set) && is_failing(pod, now_s))
+        if (dc_workload_pod_is_replica(pod, set) && is_failing(pod, now_s))
             return true;
     return false;
 }
@@ -96,7 +96,7 @@ bool dc_workload_runs_its_template(const json_t *workload, const json_t *pods)
     size_t i;
 
     json_array_foreach (pods, i, pod) {
-        if (!dc_ws_pod_is_replica(pod, workload))
+        if (!dc_workload_pod_is_replica(pod, workload))
             continue;
         const char *own = dc_json_label(pod, "pod-template-hash");
 
@@ -118,7 +118,7 @@ struct obstacle {
 static struct obstacle find_obstacle(const struct dc_stop *stop, const json_t *set)
 {
     struct obstacle o = {.ordinal = dc_json_int(set, "spec.ordinals.start")};
-    char name[DC_WS_SOURCE_SIZE];
+    char name[DC_WORKLOAD_SOURCE_SIZE];
 
     for (;; o.ordinal++) {
         (void)snprintf(name, sizeof name, "%s-%lld", dc_name(set), (long long)o.ordinal);
@@ -168,7 +168,7 @@ static struct peers find_peers(const struct dc_stop *stop, const json_t *workloa
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!dc_ws_pod_is_replica(pod, workload))
+        if (!dc_workload_pod_is_replica(pod, workload))
             continue;
         const bool ends = dc_stop_ends_pod(stop, pod);
 
@@ -211,7 +211,7 @@ static void check_set(const struct dc_stop *stop, const json_t *set, int64_t now
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!dc_ws_pod_is_replica(pod, set) ||
+        if (!dc_workload_pod_is_replica(pod, set) ||
             !(has_stopped(stop) ? dc_stop_ends_pod(stop, pod)
                                 : dc_stop_will_end_pod(stop, pod)))
             continue;
@@ -253,7 +253,7 @@ static bool check_returned_revision(const struct dc_stop *stop, const json_t *vo
 
     json_array_foreach (stop->pods, i, pod) {
         if (!has_other_revision(pod, revision) ||
-            !dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+            !dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             continue;
         dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
                        "pod %s has changed from revision %s to %s since it was stopped. Try "

@@ -98,7 +98,7 @@ static void read_references(const json_t *pod, struct dc_outcome *out)
     (void)json_object_del(spec, "imagePullSecrets"); /* These may be absent. */
     (void)json_object_del(spec, "serviceAccountName");
     dc_autojson json_t *reduced = json_pack("{sO}", "spec", spec);
-    dc_autojson json_t *references = dc_ws_find_references(reduced);
+    dc_autojson json_t *references = dc_workload_find_references(reduced);
 
     out->incomplete |= !reduced || !references;
     json_array_foreach (references, i, reference) {
@@ -135,7 +135,7 @@ static void add_requests(const struct dc_stop *stop, struct dc_outcome *out)
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!dc_ws_pod_is_active(pod) || !dc_stop_will_end_pod(stop, pod) ||
+        if (!dc_workload_pod_is_active(pod) || !dc_stop_will_end_pod(stop, pod) ||
             dc_workload_is_vm(dc_stop_find_owner(stop, pod)))
             continue;
         const json_t *template = find_template(stop, pod);

@@ -178,7 +178,7 @@ static bool record_revisions(json_t *status, const struct dc_stop *stop)
             continue;
         json_array_foreach (stop->pods, k, pod)
             if (dc_json_label(pod, DC_LABEL_REVISION) &&
-                dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")) &&
+                dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")) &&
                 !dc_json_put(volume, "podRevision",
                              json_string(dc_json_label(pod, DC_LABEL_REVISION))))
                 return false;

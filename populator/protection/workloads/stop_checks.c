@@ -59,9 +59,9 @@ static const char *find_blocked_claim(const struct check_context *c, const json_
 
         if (dc_group_get_turn(dc_stop_get_status(c->stop), volume) == DC_GROUP_DONE)
             continue;
-        if (c->swap ? dc_ws_pod_holds_pvc(pod, name) &&
+        if (c->swap ? dc_workload_pod_holds_pvc(pod, name) &&
                           dc_json_find(c->swap->old_claims, "metadata.name", name)
-                    : dc_ws_pod_uses_pvc(pod, name))
+                    : dc_workload_pod_uses_pvc(pod, name))
             return name;
     }
     return NULL;
@@ -79,7 +79,7 @@ static void report_other_pod(const struct check_context *c, const json_t *pod,
             "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
             "target: delete it, or stop its workload",
             dc_name(pod), claim);
-    else if (!dc_ws_find_replacing_controller(pod))
+    else if (!dc_workload_find_replacing_controller(pod))
         dc_stop_report(
             c->verdict, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
             "pod %s uses PVC %s, and might not come back as it is if Decant stopped it. Stop "
@@ -108,7 +108,7 @@ void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
 
         if (!claim || dc_stop_find_owner(stop, pod))
             continue;
-        if (!dc_ws_pod_has_finished(pod))
+        if (!dc_workload_pod_has_finished(pod))
             report_other_pod(&c, pod, claim);
         /* A truncated name could be that of another pod. */
         else if (snprintf(finished + len, room, " %s", dc_name(pod)) >= (int)room)
@@ -140,7 +140,7 @@ static void check_terminating_claim(const struct check_context *c, const json_t 
 static void check_ephemeral_claim(const struct check_context *c, const json_t *pod,
                                   const json_t *volume)
 {
-    char name[DC_WS_SOURCE_SIZE];
+    char name[DC_WORKLOAD_SOURCE_SIZE];
 
     (void)snprintf(name, sizeof name, "%s-%s", dc_name(pod),
                    dc_json_text_or_empty(volume, "name"));
@@ -161,7 +161,7 @@ static void check_claims_of(const struct check_context *c, const json_t *pod)
         if (json_object_get(volume, "ephemeral"))
             check_ephemeral_claim(c, pod, volume);
         else
-            check_terminating_claim(c, pod, dc_ws_get_claim_name(volume));
+            check_terminating_claim(c, pod, dc_workload_get_claim_name(volume));
 }
 
 static void check_budgets(const struct check_context *c, bool has_stopped)
@@ -286,7 +286,7 @@ static json_t *map_volumes_after_restart(const struct check_context *c)
 
     json_array_foreach (c->stop->pods, i, pod) {
         json_array_foreach (dc_json_at(pod, "spec.volumes"), k, volume) {
-            const char *name = dc_ws_get_claim_name(volume);
+            const char *name = dc_workload_get_claim_name(volume);
             const json_t *next = c->swap ? json_object_get(c->swap->volumes, name) : NULL;
 
             if (name &&
@@ -323,7 +323,7 @@ static void warn_of_fs_group(const struct check_context *c, const json_t *pod)
     if (!c->swap || !dc_json_at(pod, "spec.securityContext.fsGroup"))
         return;
     json_array_foreach (c->swap->old_claims, i, claim)
-        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)) &&
+        if (dc_workload_pod_uses_pvc(pod, dc_name(claim)) &&
             applies_fs_group(c, json_object_get(c->swap->volumes, dc_name(claim))) &&
             !applies_fs_group(c, find_current_volume(c, dc_name(claim))))
             dc_stop_report(
@@ -362,7 +362,7 @@ static bool must_start_again(const struct check_context *c, const json_t *pod)
     const json_t *node =
         dc_view_get(c->view, DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName"));
 
-    if (!dc_ws_pod_is_replica(pod, workload) || !dc_stop_will_end_pod(c->stop, pod) ||
+    if (!dc_workload_pod_is_replica(pod, workload) || !dc_stop_will_end_pod(c->stop, pod) ||
         dc_node_is_down(node))
         return false;
     return !replaces_data(c) ||

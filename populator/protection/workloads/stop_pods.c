@@ -36,8 +36,8 @@ const json_t *dc_stop_find_record(const struct dc_stop *stop, const json_t *obje
 
 static const json_t *find_record(const struct dc_stop *stop, const json_t *pod)
 {
-    return dc_stop_find_record(stop, dc_ws_resolve_hotplug_pod(pod, stop->pods),
-                               dc_ws_pod_stops_with_workload);
+    return dc_stop_find_record(stop, dc_workload_resolve_hotplug_pod(pod, stop->pods),
+                               dc_workload_pod_stops_with_workload);
 }
 
 const json_t *dc_stop_find_owner(const struct dc_stop *stop, const json_t *pod)
@@ -54,7 +54,7 @@ int64_t dc_stop_count_ready_pods(const struct dc_stop *stop, const json_t *workl
     size_t i;
 
     json_array_foreach (stop->pods, i, pod)
-        n += dc_ws_pod_is_replica(pod, workload) && dc_json_has_condition(pod, "Ready");
+        n += dc_workload_pod_is_replica(pod, workload) && dc_json_has_condition(pod, "Ready");
     return n;
 }
 
@@ -81,7 +81,8 @@ static bool blocks_group(const struct dc_stop *stop, const json_t *pod, enum dc_
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
         if (dc_group_get_turn(status, volume) == turn &&
-            (deletes_claims ? dc_ws_pod_holds_pvc(pod, claim) : dc_ws_pod_uses_pvc(pod, claim)))
+            (deletes_claims ? dc_workload_pod_holds_pvc(pod, claim)
+                            : dc_workload_pod_uses_pvc(pod, claim)))
             return true;
     }
     return false;
@@ -113,7 +114,7 @@ bool dc_stop_must_remove_pod(const struct dc_stop *stop, const json_t *pod)
     const json_t *workload = dc_stop_find_workload(stop, record);
 
     if (!dc_stop_changes_spec(stop, record))
-        return !dc_workload_is_vm(workload) || dc_ws_pod_has_finished(pod);
+        return !dc_workload_is_vm(workload) || dc_workload_pod_has_finished(pod);
     return dc_json_text_is(workload, "kind", "StatefulSet") &&
            !dc_workload_is_running(workload);
 }

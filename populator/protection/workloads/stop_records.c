@@ -45,7 +45,7 @@ enum dc_kube_kind dc_stop_get_kind(const json_t *operation, const json_t *record
 {
     enum dc_kube_kind kind = DC_KUBE_STATEFULSET;
 
-    (void)dc_ws_parse_source_kind(dc_stop_get_reference(operation, record), &kind);
+    (void)dc_workload_parse_source_kind(dc_stop_get_reference(operation, record), &kind);
     return kind;
 }
 
@@ -119,11 +119,11 @@ static bool has_any_claim(const json_t *status, const json_t *names)
 static bool add_if_user(json_t *status, const json_t *workload, const json_t *claims)
 {
     dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
     return source &&
-           dc_ws_find_volumes(source, workload,
-                              dc_workload_is_running(workload) ? NULL : claims, &used) &&
+           dc_workload_find_volumes(source, workload,
+                                    dc_workload_is_running(workload) ? NULL : claims, &used) &&
            (!has_any_claim(status, used.claims) || dc_stop_add_workload(status, workload));
 }
 
@@ -133,7 +133,7 @@ static bool uses_any_claim(const json_t *status, const json_t *pod)
     size_t i;
 
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
-        if (dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+        if (dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             return true;
     return false;
 }
@@ -144,7 +144,7 @@ static const json_t *find_candidate(const json_t *candidates, const json_t *pod)
     size_t i;
 
     json_array_foreach (candidates, i, workload)
-        if (dc_ws_pod_stops_with_workload(pod, workload))
+        if (dc_workload_pod_stops_with_workload(pod, workload))
             return workload;
     return NULL;
 }
@@ -164,7 +164,7 @@ static bool add_foreign_owner(json_t *status, const json_t *owner)
 /* A pod of an earlier revision may use a PVC that its workload's template does not. */
 static bool add_owner_of(json_t *status, const json_t *candidates, const json_t *pod)
 {
-    const json_t *owner = dc_ws_find_replacing_controller(pod);
+    const json_t *owner = dc_workload_find_replacing_controller(pod);
 
     if (!owner || !uses_any_claim(status, pod))
         return true;

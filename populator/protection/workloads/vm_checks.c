@@ -16,7 +16,7 @@
 /* A VMI has the same final phases as a pod. */
 bool dc_vm_instance_is_active(const json_t *instance)
 {
-    return instance && !dc_ws_pod_has_finished(instance);
+    return instance && !dc_workload_pod_has_finished(instance);
 }
 
 static bool has_guest_to_stop(const json_t *vm, const json_t *instance)
@@ -29,21 +29,21 @@ void dc_vm_apply_instance(json_t *vm, const json_t *objects)
     const json_t *instance = dc_stop_find_related(&(struct dc_stop){.related = objects},
                                                   DC_KUBE_MACHINEINSTANCE, dc_name(vm));
 
-    if (dc_workload_is_vm(vm) && dc_ws_pod_has_finished(instance))
+    if (dc_workload_is_vm(vm) && dc_workload_pod_has_finished(instance))
         (void)json_object_del(json_object_get(vm, "status"), "created"); /* May be absent. */
 }
 
 bool dc_vm_pod_is_superseded(const json_t *pod, const json_t *pods)
 {
-    const char *vm = dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN);
+    const char *vm = dc_json_annotation(pod, DC_WORKLOAD_ANNOTATION_DOMAIN);
     const json_t *other;
     size_t i;
 
-    if (!vm || !dc_ws_pod_has_finished(pod))
+    if (!vm || !dc_workload_pod_has_finished(pod))
         return false;
     json_array_foreach (pods, i, other)
-        if (dc_annotation_equals(other, DC_WS_ANNOTATION_DOMAIN, vm) &&
-            (!dc_ws_pod_has_finished(other) || dc_json_compare_creation(other, pod) > 0))
+        if (dc_annotation_equals(other, DC_WORKLOAD_ANNOTATION_DOMAIN, vm) &&
+            (!dc_workload_pod_has_finished(other) || dc_json_compare_creation(other, pod) > 0))
             return true;
     return false;
 }
@@ -57,7 +57,7 @@ static json_t *find_volume(const json_t *vm, const char *name)
 
 static bool references_pvc(const json_t *vm, const char *volume, const char *claim)
 {
-    const char *own = dc_ws_get_claim_name(find_volume(vm, volume));
+    const char *own = dc_workload_get_claim_name(find_volume(vm, volume));
 
     return own && strcmp(own, claim) == 0;
 }
@@ -97,7 +97,7 @@ static bool revert_volume(json_t *vm, const json_t *migration)
 {
     json_t *volume = find_volume(vm, dc_json_text_or_empty(migration, "volumeName"));
     const char *source = dc_json_str(migration, "sourcePVCInfo.claimName");
-    const char *destination = dc_ws_get_claim_name(volume);
+    const char *destination = dc_workload_get_claim_name(volume);
 
     if (!source || !destination || strcmp(source, destination) == 0)
         return true;
@@ -152,7 +152,7 @@ static const char *find_activity(const json_t *vm, const json_t *instance)
 /* Returns the PVC of a VMI's volume if the VM's template lacks it, or else NULL. */
 static const char *get_undeclared_pvc(const json_t *vm, const json_t *volume)
 {
-    const char *claim = dc_ws_get_claim_name(volume);
+    const char *claim = dc_workload_get_claim_name(volume);
 
     return claim && !json_object_get(volume, "memoryDump") &&
                    !references_pvc(vm, dc_json_text_or_empty(volume, "name"), claim)
@@ -161,7 +161,7 @@ static const char *get_undeclared_pvc(const json_t *vm, const json_t *volume)
 }
 
 bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
-                                    struct dc_ws_volumes *found)
+                                    struct dc_workload_volumes *found)
 {
     const json_t *volume;
     size_t i;
@@ -172,9 +172,9 @@ bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
         const char *claim = get_undeclared_pvc(vm, volume);
 
         if (claim && !dc_json_strings_contain(found->claims, claim) &&
-            !dc_ws_exclude_volume(found, claim, "NotInDefinition",
-                                  "the running VM uses the PVC, but its spec does not "
-                                  "reference it. Add the disk to the spec, or unplug it"))
+            !dc_workload_exclude_volume(found, claim, "NotInDefinition",
+                                        "the running VM uses the PVC, but its spec does not "
+                                        "reference it. Add the disk to the spec, or unplug it"))
             return false;
     }
     return true;
@@ -267,7 +267,7 @@ static bool continues_migration(const json_t *definition, const json_t *vm)
     if (!dc_json_text_is(definition, "spec.updateVolumesStrategy", "Migration"))
         return false;
     json_array_foreach (list_migrated_volumes(vm), i, migration) {
-        const char *claim = dc_ws_get_claim_name(
+        const char *claim = dc_workload_get_claim_name(
             find_volume(definition, dc_json_text_or_empty(migration, "volumeName")));
 
         if (claim && !dc_json_text_is(migration, "sourcePVCInfo.claimName", claim))

@@ -19,7 +19,7 @@ void dc_check_vm_state(const json_t *vm, const json_t *instance, struct dc_stop_
  * partial. Returns false if out of memory.
  */
 bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
-                                    struct dc_ws_volumes *found);
+                                    struct dc_workload_volumes *found);
 
 /* Whether the VMI exists and has not finished. */
 bool dc_vm_instance_is_active(const json_t *instance);

@@ -17,7 +17,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/storage_class.h"
 
-bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
+bool dc_workload_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_PVC, DC_KUBE_POD, DC_KUBE_DEPLOYMENT,
                                               DC_KUBE_STATEFULSET, DC_KUBE_VIRTUALMACHINE};
@@ -30,15 +30,15 @@ bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
     return false;
 }
 
-const char *dc_ws_source_text(const json_t *source, char ret[DC_WS_SOURCE_SIZE])
+const char *dc_workload_source_text(const json_t *source, char ret[DC_WORKLOAD_SOURCE_SIZE])
 {
     const char *name = dc_json_text_or_empty(source, "name");
 
     if (name[0])
-        (void)snprintf(ret, DC_WS_SOURCE_SIZE, "%s %s", dc_json_text_or_empty(source, "kind"),
-                       name);
+        (void)snprintf(ret, DC_WORKLOAD_SOURCE_SIZE, "%s %s",
+                       dc_json_text_or_empty(source, "kind"), name);
     else
-        (void)snprintf(ret, DC_WS_SOURCE_SIZE, "%s",
+        (void)snprintf(ret, DC_WORKLOAD_SOURCE_SIZE, "%s",
                        json_object_get(source, "names") ? "the list of PVCs" : "the selector");
     return ret;
 }
@@ -68,7 +68,7 @@ static void add_expression(struct dc_buf *b, const json_t *expression)
     dc_buf_adds(b, ")");
 }
 
-bool dc_ws_selector_text(const json_t *selector, struct dc_buf *ret)
+bool dc_workload_selector_text(const json_t *selector, struct dc_buf *ret)
 {
     const json_t *expression;
     json_t *value;
@@ -91,12 +91,12 @@ bool dc_ws_selector_text(const json_t *selector, struct dc_buf *ret)
  * Adds a unique PVC name. The list stops at one over the limit, which is enough to refuse the
  * snapshot.
  */
-static bool add_claim(struct dc_ws_volumes *v, const char *name)
+static bool add_claim(struct dc_workload_volumes *v, const char *name)
 {
     const json_t *known;
     size_t i;
 
-    if (json_array_size(v->claims) > DC_WS_VOLUMES)
+    if (json_array_size(v->claims) > DC_WORKLOAD_VOLUMES)
         return true;
     json_array_foreach (v->claims, i, known)
         if (strcmp(json_string_value(known), name) == 0)
@@ -104,8 +104,8 @@ static bool add_claim(struct dc_ws_volumes *v, const char *name)
     return json_array_append_new(v->claims, json_string(name)) == 0;
 }
 
-bool dc_ws_exclude_volume(struct dc_ws_volumes *v, const char *name, const char *reason,
-                          const char *message)
+bool dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
+                                const char *reason, const char *message)
 {
     return json_array_append_new(v->excluded, json_pack("{ss ss ss}", "name", name, "reason",
                                                         reason, "message", message)) == 0;
@@ -144,7 +144,7 @@ static const char *get_volume_type(const json_t *volume)
  * A DataVolume's PVC has the same name, and a VM's `ephemeral` volume is an overlay on a
  * persistent PVC.
  */
-const char *dc_ws_get_claim_name(const json_t *volume)
+const char *dc_workload_get_claim_name(const json_t *volume)
 {
     static const char *const paths[] = {"persistentVolumeClaim.claimName", "dataVolume.name",
                                         "memoryDump.claimName",
@@ -159,13 +159,13 @@ const char *dc_ws_get_claim_name(const json_t *volume)
 #define VOLUME_TEXT_SIZE 512
 
 /*
- * Like dc_ws_get_claim_name(), but includes the PVC of a pod's ephemeral volume. `pod` is the
- * pod's name, or NULL if the volume comes from a pod template.
+ * Like dc_workload_get_claim_name(), but includes the PVC of a pod's ephemeral volume. `pod` is
+ * the pod's name, or NULL if the volume comes from a pod template.
  */
 static const char *get_pod_claim_name(const json_t *volume, const char *pod,
                                       char buffer[VOLUME_TEXT_SIZE])
 {
-    const char *claim = dc_ws_get_claim_name(volume);
+    const char *claim = dc_workload_get_claim_name(volume);
 
     if (claim || !pod || !json_object_get(volume, "ephemeral"))
         return claim;
@@ -174,7 +174,7 @@ static const char *get_pod_claim_name(const json_t *volume, const char *pod,
     return buffer;
 }
 
-static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char *pod)
+static bool add_volume(struct dc_workload_volumes *v, const json_t *volume, const char *pod)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
     char text[VOLUME_TEXT_SIZE];
@@ -183,16 +183,18 @@ static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char
     if (claim)
         return add_claim(v, claim);
     if (json_object_get(volume, "ephemeral"))
-        return dc_ws_exclude_volume(v, name, "EphemeralVolume",
-                                    "it is an ephemeral volume, which is deleted with its pod");
+        return dc_workload_exclude_volume(
+            v, name, "EphemeralVolume",
+            "it is an ephemeral volume, which is deleted with its pod");
     if (is_without_data(volume))
         return true;
     (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
                    get_volume_type(volume));
-    return dc_ws_exclude_volume(v, name, "NotAClaim", text);
+    return dc_workload_exclude_volume(v, name, "NotAClaim", text);
 }
 
-static bool add_pod_volumes(struct dc_ws_volumes *v, const json_t *volumes, const char *pod)
+static bool add_pod_volumes(struct dc_workload_volumes *v, const json_t *volumes,
+                            const char *pod)
 {
     const json_t *volume;
     size_t i;
@@ -218,7 +220,7 @@ static bool is_statefulset_pvc(const char *name, const char *template, const cha
            name[len + strspn(name + len, "0123456789")] == '\0';
 }
 
-static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
+static bool add_template_claims(struct dc_workload_volumes *v, const json_t *set,
                                 const char *template, const json_t *claims)
 {
     const char *name = dc_name(set);
@@ -228,7 +230,7 @@ static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
     char text[768];
     size_t i;
 
-    for (int64_t n = first; n < first + replicas && n - first <= DC_WS_VOLUMES; n++) {
+    for (int64_t n = first; n < first + replicas && n - first <= DC_WORKLOAD_VOLUMES; n++) {
         (void)snprintf(text, sizeof text, "%s-%s-%lld", template, name, (long long)n);
         if (!add_claim(v, text))
             return false;
@@ -239,7 +241,8 @@ static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
     return true;
 }
 
-static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const json_t *claims)
+static bool add_set_claims(struct dc_workload_volumes *v, const json_t *set,
+                           const json_t *claims)
 {
     const json_t *template;
     size_t i;
@@ -254,7 +257,8 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
  * Adds the PVCs in which KubeVirt stores the VM's TPM and UEFI state
  * (pkg/storage/backend-storage).
  */
-static bool add_vm_state_pvcs(struct dc_ws_volumes *v, const json_t *vm, const json_t *claims)
+static bool add_vm_state_pvcs(struct dc_workload_volumes *v, const json_t *vm,
+                              const json_t *claims)
 {
     const char *name = dc_name(vm), *legacy = NULL;
     const json_t *claim;
@@ -285,7 +289,7 @@ static bool is_temporary(const json_t *claim)
            (manager && strcmp(manager, DC_CONTROLLER) == 0);
 }
 
-static bool add_all_pvcs(struct dc_ws_volumes *v, const json_t *claims)
+static bool add_all_pvcs(struct dc_workload_volumes *v, const json_t *claims)
 {
     const json_t *claim;
     size_t i;
@@ -296,7 +300,7 @@ static bool add_all_pvcs(struct dc_ws_volumes *v, const json_t *claims)
     return true;
 }
 
-static bool add_named_pvcs(struct dc_ws_volumes *v, const json_t *names)
+static bool add_named_pvcs(struct dc_workload_volumes *v, const json_t *names)
 {
     const json_t *name;
     size_t i;
@@ -307,8 +311,8 @@ static bool add_named_pvcs(struct dc_ws_volumes *v, const json_t *names)
     return true;
 }
 
-static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const json_t *workload,
-                        const json_t *claims)
+static bool add_volumes(struct dc_workload_volumes *v, const json_t *source,
+                        const json_t *workload, const json_t *claims)
 {
     enum dc_kube_kind kind;
 
@@ -316,7 +320,7 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
         return false;
     if (json_object_get(source, "names") && !workload)
         return true;
-    if (json_object_get(source, "selector") || !dc_ws_parse_source_kind(source, &kind))
+    if (json_object_get(source, "selector") || !dc_workload_parse_source_kind(source, &kind))
         return add_all_pvcs(v, claims);
     if (kind == DC_KUBE_PVC)
         return add_claim(v, dc_json_text_or_empty(source, "name"));
@@ -327,27 +331,27 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
            add_pod_volumes(v, dc_json_at(workload, "spec.template.spec.volumes"), NULL);
 }
 
-bool dc_ws_find_volumes(const json_t *source, const json_t *workload, const json_t *claims,
-                        struct dc_ws_volumes *ret)
+bool dc_workload_find_volumes(const json_t *source, const json_t *workload,
+                              const json_t *claims, struct dc_workload_volumes *ret)
 {
-    struct dc_ws_volumes v = {json_array(), json_array()};
+    struct dc_workload_volumes v = {json_array(), json_array()};
 
     if (!v.claims || !v.excluded || !add_volumes(&v, source, workload, claims)) {
-        dc_ws_volumes_done(&v);
+        dc_workload_volumes_done(&v);
         return false;
     }
     *ret = v;
     return true;
 }
 
-void dc_ws_volumes_done(struct dc_ws_volumes *v)
+void dc_workload_volumes_done(struct dc_workload_volumes *v)
 {
     json_decref(v->claims);
     json_decref(v->excluded);
-    *v = (struct dc_ws_volumes){0};
+    *v = (struct dc_workload_volumes){0};
 }
 
-json_t *dc_ws_declared_source(const json_t *claim)
+json_t *dc_workload_declared_source(const json_t *claim)
 {
     if (dc_find_owner(claim, "DataVolume"))
         return NULL;
@@ -356,13 +360,13 @@ json_t *dc_ws_declared_source(const json_t *claim)
 
 /* --- Pods --- */
 
-bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
+bool dc_workload_pod_uses_pvc(const json_t *pod, const char *claim)
 {
     char buffer[VOLUME_TEXT_SIZE];
     const json_t *volume;
     size_t i;
 
-    if (dc_ws_pod_has_finished(pod) || dc_get_reader_anchor(pod))
+    if (dc_workload_pod_has_finished(pod) || dc_get_reader_anchor(pod))
         return false;
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
         const char *name = get_pod_claim_name(volume, dc_name(pod), buffer);
@@ -376,13 +380,13 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
 #define LABEL_APP    "kubevirt.io"
 #define HOTPLUG_PODS "hotplug-disk" /* Pods that attach volumes to a running VM. */
 
-bool dc_ws_is_launcher_pod(const json_t *pod, const json_t *vm)
+bool dc_workload_is_launcher_pod(const json_t *pod, const json_t *vm)
 {
-    return vm && dc_annotation_equals(pod, DC_WS_ANNOTATION_DOMAIN, dc_name(vm));
+    return vm && dc_annotation_equals(pod, DC_WORKLOAD_ANNOTATION_DOMAIN, dc_name(vm));
 }
 
 /* See RenderHotplugAttachmentPodTemplate() in pkg/virt-controller/services/template.go. */
-const json_t *dc_ws_resolve_hotplug_pod(const json_t *pod, const json_t *pods)
+const json_t *dc_workload_resolve_hotplug_pod(const json_t *pod, const json_t *pods)
 {
     const char *app = dc_json_label(pod, LABEL_APP);
 
@@ -394,14 +398,14 @@ const json_t *dc_ws_resolve_hotplug_pod(const json_t *pod, const json_t *pods)
     return launcher ? launcher : pod;
 }
 
-json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm)
+json_t *dc_workload_exclude_vm_pods(const json_t *pods, const json_t *vm)
 {
     dc_autojson json_t *others = json_array();
     json_t *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if (!dc_ws_is_launcher_pod(dc_ws_resolve_hotplug_pod(pod, pods), vm) &&
+        if (!dc_workload_is_launcher_pod(dc_workload_resolve_hotplug_pod(pod, pods), vm) &&
             json_array_append(others, pod) != 0)
             return NULL;
     return dc_steal(others);
@@ -455,7 +459,7 @@ static bool add_reference(json_t *references, const char *kind, const char *name
     if (known && !optional)
         (void)json_object_del(known, "optional"); /* May be absent. */
     if (!name || known || strcmp(name, ROOT_CA) == 0 ||
-        json_array_size(references) >= DC_WS_REFERENCES)
+        json_array_size(references) >= DC_WORKLOAD_REFERENCES)
         return true;
     return json_array_append_new(references,
                                  json_pack("{ss ss so*}", "kind", kind, "name", name,
@@ -520,17 +524,17 @@ static json_t *find_references(const json_t *workload, bool all)
                : NULL;
 }
 
-json_t *dc_ws_find_references(const json_t *workload)
+json_t *dc_workload_find_references(const json_t *workload)
 {
     return find_references(workload, false);
 }
 
-json_t *dc_ws_find_all_references(const json_t *workload)
+json_t *dc_workload_find_all_references(const json_t *workload)
 {
     return find_references(workload, true);
 }
 
-bool dc_ws_add_pull_secrets(json_t *references, const json_t *account)
+bool dc_workload_add_pull_secrets(json_t *references, const json_t *account)
 {
     return add_field_references(references, true, "imagePullSecrets",
                                 json_object_get(account, "imagePullSecrets"));
@@ -540,11 +544,11 @@ bool dc_ws_add_pull_secrets(json_t *references, const json_t *account)
 
 #define GROUP "instancetype.kubevirt.io/"
 
-const char *dc_ws_matcher(size_t i)
+const char *dc_workload_matcher(size_t i)
 {
-    static const char *const matchers[DC_WS_MATCHERS] = {"instancetype", "preference"};
+    static const char *const matchers[DC_WORKLOAD_MATCHERS] = {"instancetype", "preference"};
 
-    assert(i < DC_WS_MATCHERS);
+    assert(i < DC_WORKLOAD_MATCHERS);
     return matchers[i];
 }
 
@@ -552,7 +556,7 @@ const char *dc_ws_matcher(size_t i)
  * Up to 1.4, KubeVirt stores the revision's name in the spec. Later versions use the status,
  * unless the spec pins a revision.
  */
-const char *dc_ws_revision_name(const json_t *vm, const char *matcher)
+const char *dc_workload_revision_name(const json_t *vm, const char *matcher)
 {
     const json_t *wanted = json_object_get(json_object_get(vm, "spec"), matcher);
     const char *name = dc_json_text_or_empty(wanted, "revisionName");
@@ -583,12 +587,13 @@ static bool add_revision(json_t *status, const char *matcher, const json_t *revi
                                     json_object_get(revision, "data")));
 }
 
-bool dc_ws_add_revisions(json_t *status, const json_t *vm, const json_t *found)
+bool dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *found)
 {
     const char *missing = NULL;
 
-    for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
-        const char *matcher = dc_ws_matcher(i), *name = dc_ws_revision_name(vm, matcher);
+    for (size_t i = 0; i < DC_WORKLOAD_MATCHERS; i++) {
+        const char *matcher = dc_workload_matcher(i),
+                   *name = dc_workload_revision_name(vm, matcher);
         const json_t *revision = name ? json_object_get(found, name) : NULL;
 
         if (!json_object_get(json_object_get(vm, "spec"), matcher))

@@ -11,12 +11,12 @@ int main(void)
 {
     dc_autojson json_t *workload = json_loadf(stdin, 0, NULL), *claims = json_array();
     dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
 
-    if (!source || !dc_ws_find_volumes(source, workload, claims, &found))
+    if (!source || !dc_workload_find_volumes(source, workload, claims, &found))
         return 1;
     dc_autojson json_t *parts =
         json_pack("{sO sO so}", "claims", found.claims, "excluded", found.excluded,
-                  "references", dc_ws_find_all_references(workload));
+                  "references", dc_workload_find_all_references(workload));
     return json_dumpf(parts, stdout, 0) == 0 ? 0 : 1;
 }

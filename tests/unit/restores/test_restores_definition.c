@@ -28,7 +28,7 @@ static void describe_workload(struct scene *s, const json_t *workload)
     add_text(s, "uuid=", workload, UUID);
     add_text(s, "", workload, "spec.updateVolumesStrategy");
     json_array_foreach (dc_json_at(workload, SPEC "volumes"), i, each)
-        scene_add(s, true, "%s", dc_ws_get_claim_name(each));
+        scene_add(s, true, "%s", dc_workload_get_claim_name(each));
     json_array_foreach (dc_json_at(workload, "spec.dataVolumeTemplates"), i, each)
         add_text(s, "dv=", each, "metadata.name");
     json_array_foreach (dc_json_at(workload, SPEC "initContainers"), i, each)

@@ -99,9 +99,9 @@ SCENE_TEST(the_pvc_keeps_its_spec, BEGIN SHOW_SPEC, begin);
     "show=['pvc.metadata.labels','pvc.metadata.annotations','pvc.spec.dataSourceRef'] "
 #define RENAMED "entry.claimName=other "
 #define OF_PVCS "r.spec.target={'kind':'PersistentVolumeClaim','name':'other'} "
-#define VM_DISK                                                                            \
-    "taken.claim#" DC_WS_LABEL_STATE_OF "=db taken.claim@" DC_ANNOTATION_CDI_POPULATED_FOR \
-    "=data "
+#define VM_DISK                               \
+    "taken.claim#" DC_WORKLOAD_LABEL_STATE_OF \
+    "=db taken.claim@" DC_ANNOTATION_CDI_POPULATED_FOR "=data "
 #define SHOW_SELECTOR "show=['pvc.spec.selector'] "
 #define OWN_SELECTOR  ".spec.selector.matchLabels={'" DC_LABEL_TEMPORARY "':'none'} "
 #define LINEAGE       "taken.claim@" DC_ANNOTATION_LINEAGE "=l "
@@ -130,7 +130,7 @@ static const struct scene_case its_other_metadata_comes_from_the_snapshot[] = {
      "labels={app:db}"},
     {"a VM's copy",
      LOW_MEMORY RENAMED VM_DISK "r.spec.target={'kind':'VirtualMachine','name':'vm'}",
-     "labels={" DC_WS_LABEL_STATE_OF ":vm} annotations={" DC_ANNOTATION_CDI_POPULATED_FOR
+     "labels={" DC_WORKLOAD_LABEL_STATE_OF ":vm} annotations={" DC_ANNOTATION_CDI_POPULATED_FOR
      ":other}"},
     {"another disk of it", RENAMED "r.spec.target={'kind':'VirtualMachine','name':'vm'}", ""},
     {"a copy for no workload", LOW_MEMORY RENAMED OF_PVCS "taken.claim#operator=db", ""},

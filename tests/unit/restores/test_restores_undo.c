@@ -10,8 +10,9 @@
 #define EMPTY     "undo.status.volumes=[] "
 #define OTHER_PVC "b.kind=PersistentVolumeClaim b.spec.volumeName=pv "
 #define OF_0_4_0  "undo.spec=null undo.metadata.finalizers=null "
-#define VM_STATE \
-    OTHER_PVC "b#" DC_WS_LABEL_STATE_OF "=db " VOLUME "claim#" DC_WS_LABEL_STATE_OF "=db "
+#define VM_STATE                                            \
+    OTHER_PVC "b#" DC_WORKLOAD_LABEL_STATE_OF "=db " VOLUME \
+              "claim#" DC_WORKLOAD_LABEL_STATE_OF "=db "
 
 /* The PVC `first` is moved, and `data` is in the current group. */
 #define SECOND_GROUP                                                           \

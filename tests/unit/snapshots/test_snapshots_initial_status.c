@@ -50,10 +50,10 @@ static json_t *begin(const char *named, const char *claims, const char *classes,
                                         "\"fsType\":\"ext4\"}}},\"b\":{\"spec\":{}}}");
     const struct dc_ws_findings findings = {workload,  all,  users, volumes,
                                             of_driver, NULL, NULL,  .revisions = NULL};
-    struct dc_ws_volumes found = {parse(named), json_array()};
+    struct dc_workload_volumes found = {parse(named), json_array()};
     json_t *status = dc_ws_build_initial_status(snapshot, &found, &findings, NOW, refusal);
 
-    dc_ws_volumes_done(&found);
+    dc_workload_volumes_done(&found);
     return status;
 }
 
@@ -91,7 +91,7 @@ TEST(a_source_with_too_many_volumes_is_refused)
     dc_autojson json_t *names = json_array();
     struct dc_ws_refusal refusal;
 
-    for (int i = 0; i <= DC_WS_VOLUMES; i++)
+    for (int i = 0; i <= DC_WORKLOAD_VOLUMES; i++)
         assert_int_equal(json_array_append_new(names, json_sprintf("c%d", i)), 0);
     dc_autofree char *text = dc_json_text(names);
     assert_null(begin(text, "[]", "[]", "[]", &refusal));
@@ -178,14 +178,14 @@ TEST(a_vm_is_frozen_only_with_a_guest_agent)
         dc_autojson json_t *instance = rows[i].instance ? parse(rows[i].instance) : NULL;
         const struct dc_ws_findings f = {machine, claims,   pods, volumes,
                                          classes, instance, NULL, .revisions = NULL};
-        struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
+        struct dc_workload_volumes found = {json_pack("[s]", "a"), json_array()};
         struct dc_ws_refusal refusal;
         dc_autojson json_t *status =
             dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal);
         const json_t *said = json_object_get(status, "sourceIndications");
         const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 
-        dc_ws_volumes_done(&found);
+        dc_workload_volumes_done(&found);
         assert_int_equal(json_array_size(said), 1);
         assert_non_null(dc_json_find(said, "indication", rows[i].indication));
         assert_int_equal(json_array_size(json_object_get(status, "preHooks")), rows[i].hooks);
@@ -198,9 +198,9 @@ TEST(a_refusal_mentions_a_pvc_rather_than_other_volumes)
 {
     dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
     const struct dc_ws_findings f = {.claims = claims};
-    DC_AUTO(dc_ws_volumes_done)
-    struct dc_ws_volumes found = {json_array(),
-                                  parse("[{\"name\":\"logs\",\"reason\":\"NotAClaim\"}]")};
+    DC_AUTO(dc_workload_volumes_done)
+    struct dc_workload_volumes found = {
+        json_array(), parse("[{\"name\":\"logs\",\"reason\":\"NotAClaim\"}]")};
     struct dc_ws_refusal refusal;
 
     assert_null(dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal));
@@ -237,13 +237,13 @@ TEST(limitations_of_the_storage_become_indications)
             "driver", rows[i].driver, "volumeAttributes", "subvolumePath", rows[i].path);
         const struct dc_ws_findings f = {
             .claims = claims, .pods = pods, .volumes = volumes, .classes = classes};
-        struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
+        struct dc_workload_volumes found = {json_pack("[s]", "a"), json_array()};
         struct dc_ws_refusal refusal;
         dc_autojson json_t *status =
             dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal);
         dc_autofree char *text = status ? dc_json_text(status) : strdup(refusal.message);
 
-        dc_ws_volumes_done(&found);
+        dc_workload_volumes_done(&found);
         if (!text || !strstr(text, rows[i].present) || strstr(text, rows[i].absent))
             fail_msg("row %zu", i);
     }

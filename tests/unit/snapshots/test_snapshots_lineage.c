@@ -277,14 +277,14 @@ static void list_volumes(struct scene *s)
                                      .pods = pods,
                                      .volumes = volumes,
                                      .classes = dc_json_at(s->objects, "classes")};
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
     struct dc_ws_refusal refusal = {0};
     size_t i;
 
     json_array_foreach (claims, i, item)
         assert_int_equal(json_object_set(volumes, dc_name(item), scene_get(s, "pv")), 0);
-    assert_true(
-        dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), f.workload, claims, &found));
+    assert_true(dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), f.workload,
+                                         claims, &found));
     dc_autojson json_t *status = dc_ws_build_initial_status(snapshot, &found, &f, "", &refusal);
     json_array_foreach (json_object_get(status, "volumes"), i, item)
         scene_add(s, true, "%s", dc_json_str(item, "claimName"));

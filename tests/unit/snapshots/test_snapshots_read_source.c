@@ -333,11 +333,11 @@ static void describe_pod(struct scene *s)
     const json_t *pod = scene_get(s, "pod");
     bool writes, holds;
 
-    SCENE_CALL(writes = dc_ws_pod_uses_pvc(pod, "pod-data"));
-    SCENE_CALL(holds = dc_ws_pod_holds_pvc(pod, "pod-data"));
+    SCENE_CALL(writes = dc_workload_pod_uses_pvc(pod, "pod-data"));
+    SCENE_CALL(holds = dc_workload_pod_holds_pvc(pod, "pod-data"));
     scene_add(s, writes, "may-write");
     scene_add(s, holds, "blocks-deletion");
-    scene_add(s, dc_ws_pod_stops_with_workload(pod, scene_get(s, "db")), "stops");
+    scene_add(s, dc_workload_pod_stops_with_workload(pod, scene_get(s, "db")), "stops");
 }
 
 #define RUNNING_POD                                                                            \

@@ -45,7 +45,7 @@ TEST(secrets_config_maps_and_accounts_of_pods_and_vms_are_found)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *workload = json_loads(rows[i].workload, 0, NULL);
         dc_autobuf struct dc_buf text = DC_BUF(4096);
-        dc_autojson json_t *references = dc_ws_find_references(workload);
+        dc_autojson json_t *references = dc_workload_find_references(workload);
         const json_t *each;
         size_t j;
 

@@ -22,7 +22,7 @@ static json_t *parse(const char *text)
 }
 
 /* Formats the PVCs and the excluded volumes as "a,b|x:Reason". */
-static void describe(const struct dc_ws_volumes *v, struct dc_buf *ret)
+static void describe(const struct dc_workload_volumes *v, struct dc_buf *ret)
 {
     const json_t *item;
     size_t i;
@@ -82,12 +82,12 @@ TEST(the_pvcs_of_each_workload_kind_are_found)
         dc_autojson json_t *source = parse(rows[i].source), *claims = parse(rows[i].claims);
         dc_autojson json_t *workload = parse(rows[i].workload);
         dc_autobuf struct dc_buf text = DC_BUF(4096);
-        struct dc_ws_volumes v;
+        struct dc_workload_volumes v;
 
-        assert_true(dc_ws_find_volumes(source, workload, claims, &v));
+        assert_true(dc_workload_find_volumes(source, workload, claims, &v));
         describe(&v, &text);
         assert_string_equal(text.data, rows[i].expected);
-        dc_ws_volumes_done(&v);
+        dc_workload_volumes_done(&v);
     }
 }
 
@@ -111,10 +111,10 @@ TEST(label_selectors_are_converted_to_query_strings)
         dc_autojson json_t *selector = parse(rows[i].selector);
         dc_autobuf struct dc_buf text = DC_BUF(4096);
 
-        assert_true(dc_ws_selector_text(selector, &text));
+        assert_true(dc_workload_selector_text(selector, &text));
         assert_string_equal(text.data, rows[i].expected);
     }
-    assert_true(dc_ws_selector_text(empty, &nothing));
+    assert_true(dc_workload_selector_text(empty, &nothing));
     assert_null(nothing.data);
 }
 
@@ -124,7 +124,7 @@ TEST(only_an_unfinished_pod_uses_its_pvcs)
     "{\"spec\":{\"volumes\":[" VOLUME("a") "]},\"status\":{\"phase\":\"" phase "\"}}"
     dc_autojson json_t *running = parse(POD("Running")), *over = parse(POD("Succeeded"));
 
-    assert_true(dc_ws_pod_uses_pvc(running, "a"));
-    assert_false(dc_ws_pod_uses_pvc(running, "b"));
-    assert_false(dc_ws_pod_uses_pvc(over, "a"));
+    assert_true(dc_workload_pod_uses_pvc(running, "a"));
+    assert_false(dc_workload_pod_uses_pvc(running, "b"));
+    assert_false(dc_workload_pod_uses_pvc(over, "a"));
 }

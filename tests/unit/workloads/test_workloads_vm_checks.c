@@ -150,8 +150,8 @@ SCENE_TEST(a_snapshot_follows_the_state_pvc, RUNNING SNAPSHOT, check_vms);
 
 static void exclude_disks(struct scene *s)
 {
-    DC_AUTO(dc_ws_volumes_done)
-    struct dc_ws_volumes found = {json_pack("[s]", "logs"), json_array()};
+    DC_AUTO(dc_workload_volumes_done)
+    struct dc_workload_volumes found = {json_pack("[s]", "logs"), json_array()};
 
     SCENE_CALL(s->lacked_memory = !dc_vm_exclude_undeclared_disks(scene_get(s, "vm"),
                                                                   scene_get(s, "vmi"), &found));

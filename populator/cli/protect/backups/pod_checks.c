@@ -113,7 +113,7 @@ static int check_references(struct backups_pod_checks *c, struct dc_err *err)
     size_t i;
 
     (void)json_object_del(get_pod_spec(workload), "imagePullSecrets");
-    dc_autojson json_t *references = workload ? dc_ws_find_references(workload) : NULL;
+    dc_autojson json_t *references = workload ? dc_workload_find_references(workload) : NULL;
 
     if (!references)
         return dc_fail(err, DC_NO_MEMORY, 0, "references");
@@ -208,7 +208,7 @@ static int list_pods(struct backups_pod_checks *c, struct dc_err *err)
     c->pods = all ? json_array() : NULL;
     json_array_foreach (all, i, pod)
         if ((dc_json_is_same_object(pod, c->workload) ||
-             dc_ws_pod_is_replica(pod, c->workload)) &&
+             dc_workload_pod_is_replica(pod, c->workload)) &&
             json_array_append(c->pods, pod) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "pods");
     return 0;
@@ -220,7 +220,7 @@ static void check_containers(struct backups_pod_checks *c, const json_t *pod, co
     size_t i;
 
     json_array_foreach (dc_json_at(pod, path), i, container) {
-        const char *reason = dc_ws_find_container_problem(container);
+        const char *reason = dc_workload_find_container_problem(container);
         const char *message = dc_json_str(container, "state.waiting.message");
 
         if (reason)
@@ -345,7 +345,7 @@ bool backups_expects_consumer(const struct backups_pod_checks *c, const char *cl
     size_t i;
 
     json_array_foreach (c->pods, i, pod)
-        if (dc_ws_pod_uses_pvc(pod, claim))
+        if (dc_workload_pod_uses_pvc(pod, claim))
             return true;
     return json_array_size(c->pods) < count_wanted_pods(c->workload);
 }

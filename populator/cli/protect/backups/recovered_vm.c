@@ -15,15 +15,15 @@
 /* KubeVirt updates the status at once, unless it is older than 1.5 or not running. */
 #define STATUS_WAIT_MS 30000u
 
-/* In the order of dc_ws_matcher(). */
+/* In the order of dc_workload_matcher(). */
 static const struct {
     enum dc_kube_kind namespaced, cluster;
-} kinds[DC_WS_MATCHERS] = {{DC_KUBE_INSTANCETYPE, DC_KUBE_CLUSTERINSTANCETYPE},
-                           {DC_KUBE_PREFERENCE, DC_KUBE_CLUSTERPREFERENCE}};
+} kinds[DC_WORKLOAD_MATCHERS] = {{DC_KUBE_INSTANCETYPE, DC_KUBE_CLUSTERINSTANCETYPE},
+                                 {DC_KUBE_PREFERENCE, DC_KUBE_CLUSTERPREFERENCE}};
 
 static json_t *get_matcher(const json_t *vm, size_t i)
 {
-    return json_object_get(json_object_get(vm, "spec"), dc_ws_matcher(i));
+    return json_object_get(json_object_get(vm, "spec"), dc_workload_matcher(i));
 }
 
 /* KubeVirt accepts the singular and the plural, in any case. */
@@ -83,7 +83,7 @@ static bool is_accepted_without_revisions(const struct choice *c)
 {
     dc_autojson json_t *vm = json_deep_copy(c->vm);
 
-    for (size_t i = 0; i < DC_WS_MATCHERS; i++)
+    for (size_t i = 0; i < DC_WORKLOAD_MATCHERS; i++)
         (void)json_object_del(get_matcher(vm, i), "revisionName"); /* May be absent. */
     const enum dc_kube_answer answer = try_creation(c, DC_KUBE_VIRTUALMACHINE, vm);
 
@@ -118,7 +118,7 @@ static int use_namespaced_copy(const struct choice *c, struct dc_err *err)
         json_object_update_new(
             c->revision, json_pack("{ss ss sO*}", "apiVersion", r->api_version, "kind", r->kind,
                                    "spec", dc_json_at(c->revision, "data.spec"))) != 0 ||
-        !dc_json_put(json_object_get(c->vm, "spec"), dc_ws_matcher(c->index),
+        !dc_json_put(json_object_get(c->vm, "spec"), dc_workload_matcher(c->index),
                      json_pack("{ss ss}", "kind", r->kind, "name", dc_name(c->revision))))
         return dc_fail(err, DC_NO_MEMORY, 0, "objects");
     (void)json_object_del(c->revision, "data");
@@ -127,7 +127,8 @@ static int use_namespaced_copy(const struct choice *c, struct dc_err *err)
     cli_notify(c->session,
                "the VM's %s is missing or has changed, so the VM gets a copy, %s %s. To "
                "select another one later, set spec.%s.kind too",
-               dc_ws_matcher(c->index), r->kind, dc_name(c->revision), dc_ws_matcher(c->index));
+               dc_workload_matcher(c->index), r->kind, dc_name(c->revision),
+               dc_workload_matcher(c->index));
     return 0;
 }
 
@@ -164,7 +165,7 @@ int backups_choose_instance_types(struct cli_session *s, json_t *documents, stru
                        .documents = documents,
                        .vm = dc_json_find(documents, "kind", "VirtualMachine")};
 
-    for (; c.index < DC_WS_MATCHERS; c.index++) {
+    for (; c.index < DC_WORKLOAD_MATCHERS; c.index++) {
         c.matcher = get_matcher(c.vm, c.index);
         c.revision = dc_json_find(documents, "metadata.name",
                                   dc_json_text_or_empty(c.matcher, "revisionName"));
@@ -232,7 +233,7 @@ static int hand_over(struct unpinning *u, const json_t *vm, size_t i, struct dc_
                                    dc_owner_ref(DC_KUBE_VIRTUALMACHINE, vm, false)),
                          err) != 0)
         return -1;
-    u->matcher = dc_ws_matcher(i);
+    u->matcher = dc_workload_matcher(i);
     u->revision = copy;
     return !pinned || cli_wait(u->session, unpin_revision, u, 0, err) == CLI_DONE ? 0 : -1;
 }
@@ -244,12 +245,12 @@ int backups_hand_over_instance_types(struct cli_session *s, const json_t *vm,
                           .vm = {DC_KUBE_VIRTUALMACHINE, s->ns, dc_name(vm), NULL},
                           .until_ms = dc_clock_ms() + STATUS_WAIT_MS};
 
-    for (size_t i = 0; i < DC_WS_MATCHERS; i++)
+    for (size_t i = 0; i < DC_WORKLOAD_MATCHERS; i++)
         if (hand_over(&u, vm, i, err) != 0)
             return dc_wrap(err,
                            "the %s could not be assigned to VM %s; run the same command to "
                            "continue",
-                           dc_ws_matcher(i), dc_name(vm));
+                           dc_workload_matcher(i), dc_name(vm));
     return 0;
 }
 

@@ -35,7 +35,7 @@ static bool uses_group(const json_t *pod, const json_t *status, int64_t group)
 
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         if (dc_json_int(volume, "group") == group &&
-            dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+            dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             return true;
     return false;
 }
@@ -52,7 +52,7 @@ static void print_stopping_pods(const struct cli_session *s, const json_t *statu
         const char *separator = names.len > 0 ? ", then " : "";
 
         json_array_foreach (pods, i, pod) {
-            if (!dc_ws_find_replacing_controller(pod) || !uses_group(pod, status, group))
+            if (!dc_workload_find_replacing_controller(pod) || !uses_group(pod, status, group))
                 continue;
             (void)dc_buf_addf(&names, "%s%s", separator, dc_name(pod));
             separator = " and ";
@@ -110,16 +110,16 @@ static const json_t *find_scheduled_volume(struct cli_session *s, const json_t *
 {
     const json_t *source = dc_json_at(schedule, "spec.source"), *volume;
     const json_t *selector = json_object_get(source, "selector");
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     dc_autojson json_t *workload = NULL;
     enum dc_kube_kind kind;
     size_t i;
 
-    if (dc_ws_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
+    if (dc_workload_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
         cli_get(s, kind, dc_json_text_or_empty(source, "name"), &workload,
                 &(struct dc_err){0}) != DC_KUBE_DONE)
         return NULL;
-    if (!dc_ws_find_volumes(source, workload, claims, &used))
+    if (!dc_workload_find_volumes(source, workload, claims, &used))
         return NULL;
     json_array_foreach (volumes, i, volume) {
         const char *name = dc_json_text_or_empty(volume, "claimName");

@@ -103,11 +103,12 @@ static bool add_consent(struct cli_session *s, const json_t *snapshot, json_t *s
 static size_t count_used(const json_t *target, const json_t *workload, const json_t *claims,
                          const json_t *names)
 {
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     const json_t *name;
     size_t i, n = 0;
 
-    (void)dc_ws_find_volumes(target, workload, claims, &used); /* On failure, it stays empty. */
+    /* On failure, it stays empty. */
+    (void)dc_workload_find_volumes(target, workload, claims, &used);
     json_array_foreach (names, i, name)
         n += dc_json_strings_contain(used.claims, json_string_value(name));
     return n;
@@ -126,7 +127,7 @@ static void remove_pods_of(json_t *pods, json_t *workload, const char *kind)
     /* The items of a list have no kind. */
     (void)dc_json_put(workload, "kind", json_string(kind));
     for (size_t i = json_array_size(pods); i-- > 0;)
-        if (dc_ws_pod_stops_with_workload(json_array_get(pods, i), workload))
+        if (dc_workload_pod_stops_with_workload(json_array_get(pods, i), workload))
             (void)json_array_remove(pods, i);
 }
 
@@ -137,8 +138,8 @@ static size_t count_uses_by_pods(const json_t *pods, const json_t *names)
     size_t i, k, n = 0;
 
     json_array_foreach (pods, i, pod)
-        json_array_foreach (dc_ws_find_replacing_controller(pod) ? names : NULL, k, name)
-            n += dc_ws_pod_uses_pvc(pod, json_string_value(name));
+        json_array_foreach (dc_workload_find_replacing_controller(pod) ? names : NULL, k, name)
+            n += dc_workload_pod_uses_pvc(pod, json_string_value(name));
     return n;
 }
 
@@ -296,11 +297,11 @@ static const json_t *find_import(const json_t *imports, const char *backup)
 static int stop_users_of_source(struct cli_session *s, const json_t *source, json_t *spec,
                                 struct dc_err *err)
 {
-    dc_autobuf struct dc_buf selector = DC_BUF(DC_WS_SELECTOR_SIZE);
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    dc_autobuf struct dc_buf selector = DC_BUF(DC_WORKLOAD_SELECTOR_SIZE);
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     dc_autojson json_t *claims = NULL, *pod = NULL, *users = json_array();
 
-    if (!dc_ws_selector_text(json_object_get(source, "selector"), &selector))
+    if (!dc_workload_selector_text(json_object_get(source, "selector"), &selector))
         return dc_fail(err, DC_NO_MEMORY, 0, "selector");
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
                                          .ref = {DC_KUBE_PVC, s->ns, NULL, NULL},
@@ -312,7 +313,7 @@ static int stop_users_of_source(struct cli_session *s, const json_t *source, jso
          cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
              0))
         return -1;
-    const size_t n_used = dc_ws_find_volumes(source, pod, claims, &used)
+    const size_t n_used = dc_workload_find_volumes(source, pod, claims, &used)
                               ? find_users(s, used.claims, users)
                               : SIZE_MAX;
     const bool is_vm = json_array_size(users) == 1 && n_used == json_array_size(used.claims) &&

@@ -159,12 +159,12 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     const size_t taken = strlen(rest) + (size_t)DC_EX_LEFT_OUT_MAX * DC_EX_LEFT_OUT_LINE;
     a->documents = DC_BUF(DC_EX_MANIFESTS_MAX - DC_MIN(taken, DC_EX_MANIFESTS_MAX));
     a->left_out = json_array();
-    a->wanted = dc_ws_find_all_references(workload);
+    a->wanted = dc_workload_find_all_references(workload);
     if (workload && is_in_spec_include(export, "Services"))
         a->documents.failed |= !(a->page = strdup(""));
     else if (workload)
         record_omission(a, "Service", NULL, NOT_INCLUDED);
-    if (json_array_size(a->wanted) == DC_WS_REFERENCES &&
+    if (json_array_size(a->wanted) == DC_WORKLOAD_REFERENCES &&
         json_array_size(dc_json_at(export, "spec.include")) > 0)
         record_omission(a, "Further reference", NULL, DC_OMITTED_TOO_MANY "256 are considered");
     keep_schedule(v, export, a);
@@ -235,7 +235,7 @@ static void handle_object_response(const struct dc_answer *answer, struct dc_ex_
     } else {
         keep_object(a, dc_ex_build_object_manifest(part->kind, answer->body));
         if (part->kind == DC_KUBE_SERVICEACCOUNT)
-            a->documents.failed |= !dc_ws_add_pull_secrets(a->wanted, answer->body);
+            a->documents.failed |= !dc_workload_add_pull_secrets(a->wanted, answer->body);
     }
     (void)json_array_remove(a->wanted, at);
 }

@@ -97,8 +97,8 @@ static bool may_write(const json_t *pod, const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
-        if (is_current(snapshot, volume) &&
-            (is_new ? dc_ws_pod_holds_pvc(pod, claim) : dc_ws_pod_uses_pvc(pod, claim)))
+        if (is_current(snapshot, volume) && (is_new ? dc_workload_pod_holds_pvc(pod, claim)
+                                                    : dc_workload_pod_uses_pvc(pod, claim)))
             return true;
     }
     return false;
