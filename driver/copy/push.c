@@ -303,7 +303,7 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 #define INTERRUPT_MESSAGE_ENCRYPTED "decant push: interrupted; an encrypted push starts over\n"
 
 struct push_command {
-    char source_id[DC_PUSH_SOURCE_SIZE];
+    char source_id[DC_SOURCE_ID_SIZE];
     const struct copy_settings *s;
     /* The settings with URL as the source. `to` points into them. */
     struct copy_settings as_source;

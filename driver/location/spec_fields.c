@@ -88,7 +88,7 @@ __attribute__((unused)) static const struct dc_fill_spec has_all_rows = {
 #define TYPE_OF(member) _Generic((member),         \
     const char *: DC_FIELD_TEXT,                   \
     const char *const *: DC_FIELD_LIST,            \
-    struct dc_push_source *: DC_FIELD_HANDLE,      \
+    struct dc_fed_source *: DC_FIELD_HANDLE,      \
     struct dc_temporary_login *: DC_FIELD_HANDLE,  \
     struct dc_memory_account *: DC_FIELD_HANDLE,   \
     struct dc_fill_group *: DC_FIELD_HANDLE,       \

@@ -203,7 +203,7 @@ static void handle_command(struct dc_loop_fd *w, uint32_t events)
         dc_fill_allow_connections(j->fill, (unsigned)got.order.connections);
         break;
     case SANDBOX_WAKE:
-        sandbox_broker_wake_push_source();
+        sandbox_broker_wake_fed_source();
         break;
     case SANDBOX_CREDENTIALS:
         update_credentials(j, &got);

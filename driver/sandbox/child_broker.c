@@ -337,7 +337,7 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
     return len;
 }
 
-/* --- Proxy for the parent's push source (see push_source_proxy.c), one per child --- */
+/* --- Proxy for the parent's fed source (see fed_source_proxy.c), one per child --- */
 
 static struct {
     struct dc_source src;
@@ -403,7 +403,7 @@ static int open_inlet(const char *name, const struct dc_waker *waker, struct dc_
     return 0;
 }
 
-void sandbox_broker_wake_push_source(void)
+void sandbox_broker_wake_fed_source(void)
 {
     if (inlet.waker.wake)
         inlet.waker.wake(inlet.waker.arg);

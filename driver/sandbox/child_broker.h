@@ -14,8 +14,8 @@ extern const struct dc_broker sandbox_broker;
  * Pass NULL when the fill ends.
  */
 void sandbox_broker_set_fill(unsigned job, const struct dc_fill_spec *spec);
-/* Handles SANDBOX_WAKE: tells the engine that the push source may have more data. */
-void sandbox_broker_wake_push_source(void);
+/* Handles SANDBOX_WAKE: tells the engine that the fed source may have more data. */
+void sandbox_broker_wake_fed_source(void);
 
 /* Returns the memory shared with the parent, or NULL if it cannot be mapped. Thread-safe. */
 struct sandbox_shared_buffer *sandbox_get_shared_buffer(void);

@@ -77,7 +77,7 @@ int sandbox_requests_take_back_target(struct sandbox_requests *r, struct dc_err 
 
 void sandbox_requests_done(struct sandbox_requests *r)
 {
-    sandbox_push_source_close(&r->inlet);
+    sandbox_fed_source_close(&r->inlet);
     if (r->window)
         (void)munmap(r->window, sizeof *r->window);
     free(r->source_path);
@@ -336,7 +336,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
         return r->task.call && r->task.call->ask;
     case SANDBOX_PULL:
     case SANDBOX_SEEK:
-        return r->window && sandbox_push_source_is_usable(&r->inlet);
+        return r->window && sandbox_fed_source_is_usable(&r->inlet);
     case SANDBOX_SET_ATTRIBUTE:
         return r->window && directory && r->job->spec.target_path;
     case SANDBOX_RESERVE_MEMORY:
@@ -375,7 +375,7 @@ static int do_request(struct sandbox_requests *r, const struct sandbox_message *
     case SANDBOX_OPEN_SHARED_BUFFER:
         return sandbox_shared_buffer_open(&r->window);
     case SANDBOX_PULL:
-        sandbox_push_source_read(&r->inlet, m->range.len, r->window, &answer->pulled, err);
+        sandbox_fed_source_read(&r->inlet, m->range.len, r->window, &answer->pulled, err);
         return -1;
     case SANDBOX_SEEK:
         (void)dc_stage_seek(&r->inlet.source->st, m->range.off, m->range.len, err);

@@ -5,9 +5,9 @@
  */
 #pragma once
 #include "archive/safe_paths.h"
+#include "sandbox/fed_source_proxy.h"
 #include "sandbox/job.h"
 #include "sandbox/network.h"
-#include "sandbox/push_source_proxy.h"
 #include "sandbox/task.h"
 
 /* The caller's arguments and output buffer for a task job. */
@@ -25,7 +25,7 @@ struct sandbox_requests {
     int source, source_directory; /* Opened only once, on the first request. Otherwise -1. */
     struct sandbox_task task;     /* Set after sandbox_requests_init(). */
     struct tree volume; /* The directory that a task reads. `root` is -1 until it is opened. */
-    struct sandbox_push_source inlet;     /* Opened by the supervisor. */
+    struct sandbox_fed_source inlet;      /* Opened by the supervisor. */
     struct sandbox_shared_buffer *window; /* NULL until the child requests it. */
     struct dc_target target; /* Kept open until the job ends. `fd` is -1 while closed. */
     struct dc_buf journal;   /* Journal text received so far. */

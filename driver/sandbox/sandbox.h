@@ -12,7 +12,7 @@
  *                                       the restrictions on the child
  *   child.c, child_broker.c             the child's main function and its requests
  *   requests.c, network.c               how the parent checks and serves requests
- *   ca_bundle.c, push_source_proxy.c    CA certificates and uploaded data for the child
+ *   ca_bundle.c, fed_source_proxy.c     CA certificates and uploaded data for the child
  *   process.c                           starting, logging and reaping the child
  *   spare_process.c                     a child that is started in advance
  *   supervisor.c                        the life cycle of a child's jobs

@@ -509,8 +509,8 @@ static int start_child(struct sandbox_supervisor *s, struct dc_sandboxed *c,
         sandbox_process_start(&s->process, program, &c->job, c->requests.ring, err) != 0)
         return -1;
     if (dc_source_has_trait(&job->spec.source, DC_TRAIT_PUSHED) &&
-        sandbox_push_source_open(&c->requests.inlet, c->loop, &job->spec.source,
-                                 s->process.commands, err) != 0)
+        sandbox_fed_source_open(&c->requests.inlet, c->loop, &job->spec.source,
+                                s->process.commands, err) != 0)
         return -1;
     if (!pass_credentials(c))
         return dc_fail(err, DC_INTERNAL, 0, "pass the credentials to the sandboxed process");

@@ -65,7 +65,7 @@ enum dc_source_kind {
     DC_SOURCE_FILES,
 };
 
-struct dc_push_source;
+struct dc_fed_source;
 struct dc_temporary_login;
 
 /*
@@ -90,7 +90,7 @@ struct dc_source_spec {
     uint64_t blank_bytes;
 
     /* Reserved. Delivers the data of an upload or a remote volume. Must outlive the fill. */
-    struct dc_push_source *inlet;
+    struct dc_fed_source *inlet;
 
     /* The user name for HTTP basic authentication, or NULL. Never logged. */
     const char *user;

@@ -13,7 +13,7 @@
 
 #include "lib/flat_make.h"
 #include "lib/test.h"
-#include "source/push_source.h"
+#include "source/fed_source.h"
 
 #define ETAG "\"v1\""
 
@@ -93,7 +93,7 @@ TEST_WITH(footers_are_left_out, t_place_open, t_place_close)
 }
 
 struct upload {
-    struct dc_push_source *in;
+    struct dc_fed_source *in;
     const struct t_flat *f;
     struct dc_err err;
 };
@@ -101,14 +101,14 @@ struct upload {
 static void *send_all(void *arg)
 {
     struct upload *u = arg;
-    struct dc_push_source_state state = {0};
+    struct dc_fed_source_state state = {0};
     int rc = 0;
 
     while (rc == 0 && state.wanted < u->f->len && !state.closed)
-        rc = dc_push_source_put(u->in, state.wanted, u->f->file + state.wanted,
-                                u->f->len - state.wanted, 5000, &state, &u->err);
+        rc = dc_fed_source_put(u->in, state.wanted, u->f->file + state.wanted,
+                               u->f->len - state.wanted, 5000, &state, &u->err);
     if (rc == 0)
-        (void)dc_push_source_end(u->in, &u->err);
+        (void)dc_fed_source_end(u->in, &u->err);
     return NULL;
 }
 
@@ -125,13 +125,13 @@ TEST_WITH(uploads_end_before_the_footer, t_place_open, t_place_close)
         struct t_flat f;
 
         t_flat_new(&f, &layout);
-        const struct dc_push_source_start start = {
+        const struct dc_fed_source_start start = {
             .buffer_bytes = 65536, .total = i & 2 ? f.len : 0, .validator = "v"};
         struct upload u = {.f = &f};
         struct t_fill t;
         pthread_t thread;
 
-        assert_int_equal(dc_push_source_new(&start, &u.in, &u.err), 0);
+        assert_int_equal(dc_fed_source_new(&start, &u.in, &u.err), 0);
         const struct dc_fill_spec spec = {
             .source = {.kind = DC_SOURCE_INLET, .url = "u", .inlet = u.in},
             .target = DC_TARGET_FILE,
@@ -141,7 +141,7 @@ TEST_WITH(uploads_end_before_the_footer, t_place_open, t_place_close)
         t_fill_run(&t, &spec, DC_OK);
         pthread_join(thread, NULL);
         assert_int_equal(u.err.kind, DC_OK);
-        dc_push_source_free(u.in);
+        dc_fed_source_free(u.in);
         disk_is_there(p->path, f.volume, f.size);
         t_flat_free(&f);
     }

@@ -237,7 +237,7 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
 static int parse_push_marker(struct dc_backup *b, const char *marker, const char *text,
                              struct dc_err *err)
 {
-    char source[DC_PUSH_SOURCE_SIZE];
+    char source[DC_SOURCE_ID_SIZE];
 
     dc_marker_parse_owner(text, marker, &b->owner);
     parse_marker_record(b, text);

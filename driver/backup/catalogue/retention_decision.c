@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "catalogue/lineage.h"
-#include "catalogue/push_source.h"
+#include "catalogue/source_id.h"
 
 /*
  * An unfinished backup counts as abandoned after this long without a write. Listings do not

@@ -30,7 +30,7 @@ struct push_parameters {
     unsigned connections, max_tries;
     enum dc_read_back_mode read_back;
     bool continues, is_standalone, is_remote;
-    char disk_name[32], source_id[DC_PUSH_SOURCE_SIZE];
+    char disk_name[32], source_id[DC_SOURCE_ID_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
 };

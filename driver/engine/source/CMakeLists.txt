@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(source
-    SOURCES blank.c decrypt.c disk_search.c file.c mounted_image.c nbd.c nbd_requests.c nbd_socket.c oci_archive.c
-        push_source.c receive_buffer.c registry.c registry_layer.c sibling_file.c source.c stream.c
+    SOURCES blank.c decrypt.c disk_search.c fed_source.c file.c mounted_image.c nbd.c nbd_requests.c nbd_socket.c
+        oci_archive.c receive_buffer.c registry.c registry_layer.c sibling_file.c source.c stream.c
         vmdk_extents.c
         backup/block_check.c backup/chain.c backup/request_plan.c backup/runs.c backup/scattered_reader.c
         backup/serial_reader.c backup/table.c

@@ -56,7 +56,7 @@ int dc_check_volume_caller(const struct dc_rpc_call *call,
 /*
  * Call order: open -> (begin -> the engine runs -> end)... -> close
  *
- * A thread requests data from the offset that the engine needs, and feeds it into a push
+ * A thread requests data from the offset that the engine needs, and feeds it into a fed
  * source. The disk therefore throttles the network, and a resumed fill requests only the
  * remainder. An unreachable agent is retried for a few seconds. After that the attempt fails
  * and the controller starts another.
@@ -86,6 +86,6 @@ int dc_remote_source_await_scan(struct dc_remote_source *r, struct dc_tree_summa
                                 struct dc_err *err);
 
 /* Starts the reader thread for one engine run. `*ret` is valid until dc_remote_source_end(). */
-int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,
+int dc_remote_source_begin(struct dc_remote_source *r, struct dc_fed_source **ret,
                            struct dc_err *err);
 void dc_remote_source_end(struct dc_remote_source *r);

@@ -20,7 +20,7 @@
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "node/clone/volume_client.h"
-#include "source/push_source.h"
+#include "source/fed_source.h"
 
 /* Size of the buffer for data that was received but not yet written. */
 #define BUFFER_BYTES (2u << 20)
@@ -41,7 +41,7 @@ struct dc_remote_source {
     bool is_tree;
     uint64_t total;
     char validator[256];
-    struct dc_push_source *push_source;
+    struct dc_fed_source *fed_source;
     pthread_t thread;
     atomic_bool has_engine_ended;
     struct dc_volume_read ahead[READ_AHEAD_CALLS];
@@ -160,17 +160,17 @@ static int check_response(const struct dc_remote_source *r, uint64_t offset,
     return 0;
 }
 
-/* Feeds `data` to the push source. Stops early if the engine seeks or closes the source. */
+/* Feeds `data` to the fed source. Stops early if the engine seeks or closes the source. */
 static int put_data(struct dc_remote_source *r, uint64_t offset,
                     const ProtobufCBinaryData *data, struct dc_err *err)
 {
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
     size_t done = 0;
 
-    dc_push_source_get_state(r->push_source, &s);
+    dc_fed_source_get_state(r->fed_source, &s);
     while (done < data->len && !s.closed && s.wanted == offset + done) {
-        if (dc_push_source_put(r->push_source, offset + done, data->data + done,
-                               data->len - done, READY_MS, &s, err) != 0)
+        if (dc_fed_source_put(r->fed_source, offset + done, data->data + done, data->len - done,
+                              READY_MS, &s, err) != 0)
             return -1;
         if (s.wanted >= offset + done && s.wanted <= offset + data->len)
             done = (size_t)(s.wanted - offset);
@@ -179,22 +179,22 @@ static int put_data(struct dc_remote_source *r, uint64_t offset,
 }
 
 /*
- * Feeds one response to the push source. The engine may seek meanwhile, which the caller does
+ * Feeds one response to the fed source. The engine may seek meanwhile, which the caller does
  * not treat as a failure.
  */
 static int put_range(struct dc_remote_source *r, uint64_t offset, const response *got,
                      struct dc_err *err)
 {
     uint64_t end = offset + got->zeros + got->data.len;
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
 
     if (got->zeros > INT64_MAX - offset)
         return dc_fail(err, DC_INTERNAL, 0, "the run of zeros is longer than a volume can be");
-    if (dc_push_source_put_zeros(r->push_source, offset, got->zeros, err) != 0 ||
+    if (dc_fed_source_put_zeros(r->fed_source, offset, got->zeros, err) != 0 ||
         put_data(r, offset + got->zeros, &got->data, err) != 0)
         return -1;
-    dc_push_source_get_state(r->push_source, &s);
-    return got->last && s.wanted == end ? dc_push_source_end(r->push_source, err) : 0;
+    dc_fed_source_get_state(r->fed_source, &s);
+    return got->last && s.wanted == end ? dc_fed_source_end(r->fed_source, err) : 0;
 }
 
 static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
@@ -216,18 +216,18 @@ static void *run_reader(void *arg)
 {
     struct dc_remote_source *r = arg;
     struct dc_err err = {0};
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
 
     do {
-        dc_push_source_wait_ready(r->push_source, READY_MS);
-        dc_push_source_get_state(r->push_source, &s);
+        dc_fed_source_wait_ready(r->fed_source, READY_MS);
+        dc_fed_source_get_state(r->fed_source, &s);
         if (s.closed || r->has_engine_ended)
             break;
         if (s.ended)
             (void)nanosleep(&(struct timespec){.tv_nsec = IDLE_NS}, NULL);
     } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
     if (err.kind != DC_OK)
-        dc_push_source_fail(r->push_source, &err);
+        dc_fed_source_fail(r->fed_source, &err);
     drop_read_ahead(r);
     return NULL;
 }
@@ -333,25 +333,25 @@ static int make_validator(const struct dc_remote_source *r, char ret[DC_SHA256_H
                 : dc_fail(err, DC_NO_MEMORY, 0, "the volume of a reader pod");
 }
 
-int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,
+int dc_remote_source_begin(struct dc_remote_source *r, struct dc_fed_source **ret,
                            struct dc_err *err)
 {
     char validator[DC_SHA256_HEX];
-    const struct dc_push_source_start start = {
+    const struct dc_fed_source_start start = {
         .buffer_bytes = BUFFER_BYTES,
         .total = r->total,
         .validator = r->client.is_reader_pod ? validator : r->validator};
 
     if (make_validator(r, validator, err) != 0 ||
-        dc_push_source_new(&start, &r->push_source, err) != 0)
+        dc_fed_source_new(&start, &r->fed_source, err) != 0)
         return -1;
     r->has_engine_ended = false;
     int rc = pthread_create(&r->thread, NULL, run_reader, r);
     if (rc != 0) {
-        dc_push_source_free(dc_steal(r->push_source));
+        dc_fed_source_free(dc_steal(r->fed_source));
         return dc_fail(err, DC_NO_MEMORY, rc, "thread that reads a volume");
     }
-    *ret = r->push_source;
+    *ret = r->fed_source;
     return 0;
 }
 
@@ -361,5 +361,5 @@ void dc_remote_source_end(struct dc_remote_source *r)
     dc_volume_client_stop(&r->client, GRACE_NS);
     pthread_join(r->thread, NULL);
     dc_volume_client_resume(&r->client);
-    dc_push_source_free(dc_steal(r->push_source));
+    dc_fed_source_free(dc_steal(r->fed_source));
 }

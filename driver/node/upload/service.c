@@ -117,15 +117,15 @@ static void restart_fill(struct dc_upload *u)
 
     dc_fail(&why, DC_CHANGED, 0, "the sender restarted the upload");
     u->restart = true;
-    dc_push_source_fail(u->push_source, &why);
+    dc_fed_source_fail(u->fed_source, &why);
     dc_monitor_wake_all(&u->agent->uploads.monitor);
 }
 
 static bool has_bytes(struct dc_upload *u)
 {
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
 
-    dc_push_source_get_state(u->push_source, &s);
+    dc_fed_source_get_state(u->fed_source, &s);
     /* A declared size counts even if no data has arrived. */
     return s.wanted > 0 || s.ended || s.total > 0;
 }
@@ -228,16 +228,15 @@ static int wait_for_upload_change(struct put_call *p, struct dc_err *err)
 }
 
 /*
- * Waits for a usable push source. Sets `*ret` to NULL if the upload is done, or if the job is
+ * Waits for a usable fed source. Sets `*ret` to NULL if the upload is done, or if the job is
  * parked and this request does not start it. Requires the uploads lock.
  */
-static int await_push_source(struct put_call *p, struct dc_push_source **ret,
-                             struct dc_err *err)
+static int await_fed_source(struct put_call *p, struct dc_fed_source **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
     *ret = NULL;
-    while ((!u->push_source || u->restart) && !u->done) {
+    while ((!u->fed_source || u->restart) && !u->done) {
         bool parked = dc_upload_parked(u);
 
         bool first = has_data(p) && p->req->offset == 0;
@@ -254,24 +253,24 @@ static int await_push_source(struct put_call *p, struct dc_push_source **ret,
                                        : wait_for_upload_change(p, err) != 0)
             return -1;
     }
-    *ret = u->done ? NULL : u->push_source;
+    *ret = u->done ? NULL : u->fed_source;
     return 0;
 }
 
 /*
- * Acquires the push source until release_push_source(). `*ret` may be NULL, as for
- * await_push_source(). Requires the uploads lock.
+ * Acquires the fed source until release_fed_source(). `*ret` may be NULL, as for
+ * await_fed_source(). Requires the uploads lock.
  */
-static int acquire_push_source(struct put_call *p, struct dc_push_source **ret,
-                               struct dc_err *err)
+static int acquire_fed_source(struct put_call *p, struct dc_fed_source **ret,
+                              struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
-    if (become_sender(p, err) != 0 || await_push_source(p, ret, err) != 0)
+    if (become_sender(p, err) != 0 || await_fed_source(p, ret, err) != 0)
         return -1;
     if (*ret && (p->req->begin || p->req->discard) && has_bytes(u)) {
         restart_fill(u);
-        if (await_push_source(p, ret, err) != 0)
+        if (await_fed_source(p, ret, err) != 0)
             return -1;
     }
     p->run = u->run;
@@ -279,7 +278,7 @@ static int acquire_push_source(struct put_call *p, struct dc_push_source **ret,
     return 0;
 }
 
-static void release_push_source(struct put_call *p)
+static void release_fed_source(struct put_call *p)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -296,7 +295,7 @@ static int activate_fill(struct put_call *p, struct dc_err *err)
 
     if (!has_data(p))
         return 0;
-    /* Using the push source keeps the job alive, and only the single sender sets `active`. */
+    /* Using the fed source keeps the job alive, and only the single sender sets `active`. */
     dc_monitor_lock(&all->monitor);
     uint32_t ms = has_too_many_waiters(p) ? 0 : RUN_SLOT_WAIT_MS;
     dc_monitor_unlock(&all->monitor);
@@ -310,10 +309,10 @@ static int activate_fill(struct put_call *p, struct dc_err *err)
 }
 
 /*
- * Feeds as much data as fits before the timeout. `*ret` is the push source's resulting state.
+ * Feeds as much data as fits before the timeout. `*ret` is the fed source's resulting state.
  */
-static int put_data(struct put_call *p, struct dc_push_source *in,
-                    struct dc_push_source_state *ret, struct dc_err *err)
+static int put_data(struct put_call *p, struct dc_fed_source *in,
+                    struct dc_fed_source_state *ret, struct dc_err *err)
 {
     uint64_t from = p->req->offset;
     struct iovec pieces[PIECES];
@@ -321,7 +320,7 @@ static int put_data(struct put_call *p, struct dc_push_source *in,
 
     do {
         dc_rpc_bulk(p->call, at, pieces, PIECES, &n);
-        if (dc_push_source_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
+        if (dc_fed_source_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
             return -1;
         for (size_t i = 0; i < n; i++)
             at += pieces[i].iov_len;
@@ -333,42 +332,42 @@ static int put_data(struct put_call *p, struct dc_push_source *in,
  * Waits for the preceding chunk if this one arrived early, then checks that no other client has
  * taken over.
  */
-static int await_previous_chunk(struct put_call *p, struct dc_push_source *in,
+static int await_previous_chunk(struct put_call *p, struct dc_fed_source *in,
                                 struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
 
     dc_monitor_lock(&all->monitor);
-    dc_push_source_get_state(in, &s);
+    dc_fed_source_get_state(in, &s);
     bool early =
         p->len > 0 && s.wanted < p->req->offset && dc_upload_allows_pipelining(p->u, &s);
     dc_monitor_unlock(&all->monitor);
     if (!early)
         return 0;
-    dc_push_source_wait_offset(in, p->req->offset, WAIT_MS);
+    dc_fed_source_wait_offset(in, p->req->offset, WAIT_MS);
     dc_monitor_lock(&all->monitor);
     int rc = become_sender(p, err);
     dc_monitor_unlock(&all->monitor);
     return rc;
 }
 
-static int put_bytes(struct put_call *p, struct dc_push_source *in, struct dc_err *err)
+static int put_bytes(struct put_call *p, struct dc_fed_source *in, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
     bool first = req->offset == 0 && has_data(p);
     uint64_t total = first && req->total == 0 ? p->u->announced : req->total;
 
-    dc_push_source_wait_ready(in, WAIT_MS);
+    dc_fed_source_wait_ready(in, WAIT_MS);
     if (await_previous_chunk(p, in, err) != 0)
         return -1;
-    dc_push_source_get_state(in, &s);
+    dc_fed_source_get_state(in, &s);
     if (s.closed || s.wanted != req->offset)
         return 0; /* The response tells the client which offset is expected. */
     if (!s.ready)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
-    if ((first || total > 0) && dc_push_source_set_total(in, total, err) != 0)
+    if ((first || total > 0) && dc_fed_source_set_total(in, total, err) != 0)
         return -1;
     if (activate_fill(p, err) != 0)
         return -1;
@@ -378,7 +377,7 @@ static int put_bytes(struct put_call *p, struct dc_push_source *in, struct dc_er
     if (!p->u->resume_file_saved)
         dc_upload_save_resume_file(p->u, in);
     if (req->last && s.wanted == req->offset + p->len && !s.closed)
-        return dc_push_source_end(in, err);
+        return dc_fed_source_end(in, err);
     return 0;
 }
 
@@ -397,17 +396,17 @@ static void await_end(struct put_call *p)
 static int receive_data(struct put_call *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
-    struct dc_push_source_state s = {0};
+    struct dc_fed_source_state s = {0};
 
-    struct dc_push_source *in = NULL;
+    struct dc_fed_source *in = NULL;
     dc_monitor_lock(&all->monitor);
-    int rc = p->u->done ? 0 : acquire_push_source(p, &in, err);
+    int rc = p->u->done ? 0 : acquire_fed_source(p, &in, err);
     dc_monitor_unlock(&all->monitor);
     if (!in)
         return rc;
     rc = put_bytes(p, in, err);
-    dc_push_source_get_state(in, &s);
-    release_push_source(p);
+    dc_fed_source_get_state(in, &s);
+    release_fed_source(p);
     if (rc == 0 && (s.closed || (p->req->last && s.ended)))
         await_end(p);
     return rc;

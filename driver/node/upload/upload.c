@@ -25,7 +25,7 @@
 /* An upload loses its run slot after its client has been idle for this long. */
 #define IDLE_TIMEOUT_NS (15 * DC_NS_PER_S)
 #define BUFFER_BYTES    (1u << 20)
-#define RESUME_FILE_MAX (4 * DC_PUSH_SOURCE_HEAD_BYTES)
+#define RESUME_FILE_MAX (4 * DC_FED_SOURCE_HEAD_BYTES)
 
 void dc_uploads_init(struct dc_uploads *all)
 {
@@ -117,22 +117,22 @@ static int open_state_dir(const struct dc_upload *u, struct dc_err *err)
     return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s", u->agent->state_dir);
 }
 
-static char *format_resume_file(struct dc_push_source *in)
+static char *format_resume_file(struct dc_fed_source *in)
 {
     dc_autobuf struct dc_buf text = DC_BUF(RESUME_FILE_MAX);
-    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
+    uint8_t head[DC_FED_SOURCE_HEAD_BYTES];
     char hex[2 * sizeof head + 1];
-    struct dc_push_source_state s;
-    size_t n = dc_push_source_copy_head(in, head, sizeof head);
+    struct dc_fed_source_state s;
+    size_t n = dc_fed_source_copy_head(in, head, sizeof head);
 
-    dc_push_source_get_state(in, &s);
+    dc_fed_source_get_state(in, &s);
     if (n == 0 || s.total == 0)
         return NULL; /* Resuming needs both the first bytes and the total size. */
     dc_buf_addf(&text, "%llu %s", (unsigned long long)s.total, dc_hex_encode(head, n, hex));
     return dc_buf_steal(&text);
 }
 
-void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in)
+void dc_upload_save_resume_file(struct dc_upload *u, struct dc_fed_source *in)
 {
     const struct dc_field fields[] = {{"fill", u->fill_id}, {NULL, NULL}};
     dc_autofree char *text = format_resume_file(in);
@@ -162,17 +162,17 @@ static bool parse_resume_file(const char *text, uint64_t *ret_total, uint8_t *re
     char *hex;
 
     *ret_total = strtoull(text, &hex, 10);
-    if (*hex != ' ' || strlen(hex + 1) != (size_t)2 * DC_PUSH_SOURCE_HEAD_BYTES)
+    if (*hex != ' ' || strlen(hex + 1) != (size_t)2 * DC_FED_SOURCE_HEAD_BYTES)
         return false;
     hex++;
-    for (size_t i = 0; i < DC_PUSH_SOURCE_HEAD_BYTES; i++) {
+    for (size_t i = 0; i < DC_FED_SOURCE_HEAD_BYTES; i++) {
         int high = decode_hex_digit(hex[2 * i]), low = decode_hex_digit(hex[2 * i + 1]);
 
         if (high < 0 || low < 0)
             return false;
         ret_head[i] = (uint8_t)(high << 4 | low);
     }
-    return *ret_total >= DC_PUSH_SOURCE_HEAD_BYTES;
+    return *ret_total >= DC_FED_SOURCE_HEAD_BYTES;
 }
 
 /*
@@ -193,7 +193,7 @@ static size_t load_resume_file(const struct dc_upload *u, uint64_t *ret_total,
         *ret_total = 0;
         return 0;
     }
-    return DC_PUSH_SOURCE_HEAD_BYTES;
+    return DC_FED_SOURCE_HEAD_BYTES;
 }
 
 /* --- Called on the job's thread --- */
@@ -236,7 +236,7 @@ bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_reque
 {
     const char *checkpoint = agent->local_volume ? req->msg->checkpoint : "";
     struct dc_uploads *all = &agent->uploads;
-    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
+    uint8_t head[DC_FED_SOURCE_HEAD_BYTES];
     struct dc_upload *u;
     struct dc_err ignored = {0};
     uint64_t total;
@@ -337,22 +337,22 @@ static int check_no_stale_checkpoint(struct dc_upload *u, bool goes_on, struct d
     return outdated ? dc_fail(err, DC_RESTARTED, 0, "another upload begins") : 0;
 }
 
-int dc_upload_begin_run(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err)
+int dc_upload_begin_run(struct dc_upload *u, struct dc_fed_source **ret, struct dc_err *err)
 {
     struct dc_uploads *all = &u->agent->uploads;
-    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
+    uint8_t head[DC_FED_SOURCE_HEAD_BYTES];
     char validator[DC_FILL_ID_MAX + 32];
-    struct dc_push_source_start start = {
+    struct dc_fed_source_start start = {
         .buffer_bytes = BUFFER_BYTES, .head = head, .validator = validator};
-    struct dc_push_source *in;
+    struct dc_fed_source *in;
 
     (void)snprintf(validator, sizeof validator, "upload %s", u->fill_id);
     start.head_len = load_resume_file(u, &start.total, head);
     if (check_no_stale_checkpoint(u, start.head_len > 0, err) != 0 ||
-        dc_push_source_new(&start, &in, err) != 0)
+        dc_fed_source_new(&start, &in, err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
-    u->push_source = in;
+    u->fed_source = in;
     u->run++;
     u->open = true;
     u->active = u->restart = u->client_left = u->needs_volume = u->resumes = false;
@@ -415,8 +415,8 @@ enum dc_upload_next dc_upload_end_run(struct dc_upload *u, struct dc_err *err)
     dc_monitor_lock(&all->monitor);
     while (u->users > 0)
         (void)dc_monitor_wait_until(&all->monitor, dc_clock_ns() + DC_NS_PER_S);
-    struct dc_push_source *in = u->push_source;
-    u->push_source = NULL;
+    struct dc_fed_source *in = u->fed_source;
+    u->fed_source = NULL;
     enum dc_upload_next next = decide_next_step(u, err);
     u->resume_file_saved = u->resume_file_saved && next == DC_UPLOAD_ENDS;
     if (next == DC_UPLOAD_AWAITS && !u->client_left) {
@@ -428,14 +428,14 @@ enum dc_upload_next dc_upload_end_run(struct dc_upload *u, struct dc_err *err)
     }
     u->open = next == DC_UPLOAD_AGAIN;
     if (err->kind == DC_OK) {
-        struct dc_push_source_state last;
+        struct dc_fed_source_state last;
 
-        dc_push_source_get_state(in, &last);
+        dc_fed_source_get_state(in, &last);
         u->total = last.total > 0 ? last.total : last.wanted;
         dc_err_clear(&u->problem);
     }
     dc_monitor_unlock(&all->monitor);
-    dc_push_source_free(in);
+    dc_fed_source_free(in);
     if (next == DC_UPLOAD_ENDS)
         return next;
     log_restart(u, err);
@@ -447,12 +447,12 @@ enum dc_upload_next dc_upload_end_run(struct dc_upload *u, struct dc_err *err)
 bool dc_upload_check_idle(struct dc_upload *u)
 {
     struct dc_uploads *all = &u->agent->uploads;
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
     struct dc_err why = {0};
     bool rests = false;
 
     dc_monitor_lock(&all->monitor);
-    dc_push_source_get_state(u->push_source, &s);
+    dc_fed_source_get_state(u->fed_source, &s);
     if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
         dc_clock_ns() - u->last_request_ns > IDLE_TIMEOUT_NS) {
         rests = s.wanted > 0;
@@ -463,7 +463,7 @@ bool dc_upload_check_idle(struct dc_upload *u)
         } else {
             dc_fail(&why, DC_CHANGED, 0, "no data is arriving");
             u->restart = u->client_left = true;
-            dc_push_source_fail(u->push_source, &why);
+            dc_fed_source_fail(u->fed_source, &why);
         }
     }
     dc_monitor_unlock(&all->monitor);
@@ -499,10 +499,9 @@ bool dc_upload_busy(const struct dc_upload *u)
     return u->sender[0] && dc_clock_ns() - u->last_request_ns < SILENT_NS;
 }
 
-bool dc_upload_allows_pipelining(const struct dc_upload *u,
-                                 const struct dc_push_source_state *s)
+bool dc_upload_allows_pipelining(const struct dc_upload *u, const struct dc_fed_source_state *s)
 {
-    return s->ready && s->wanted >= DC_PUSH_SOURCE_HEAD_BYTES &&
+    return s->ready && s->wanted >= DC_FED_SOURCE_HEAD_BYTES &&
            (u->resume_file_saved || s->total == 0);
 }
 
@@ -520,10 +519,10 @@ static Decant__V1alpha1__VolumeUse get_volume_use(const struct dc_upload *u)
 /* Fills in all fields except the strings. Requires the uploads lock. */
 static void copy_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 {
-    struct dc_push_source_state s = {0};
+    struct dc_fed_source_state s = {0};
 
-    if (u->push_source)
-        dc_push_source_get_state(u->push_source, &s);
+    if (u->fed_source)
+        dc_fed_source_get_state(u->fed_source, &s);
     ret->offset = u->done ? u->total : s.wanted;
     ret->total = u->done ? u->total : s.total > 0 ? s.total : u->announced;
     ret->ready = (s.ready && !u->restart) || dc_upload_parked(u);

@@ -23,7 +23,7 @@
 #include "decant/err.h"
 #include "node/jobs/table.h"
 #include "proto/decant.pb-c.h"
-#include "source/push_source.h"
+#include "source/fed_source.h"
 
 struct dc_agent;
 struct dc_upload;
@@ -38,7 +38,7 @@ struct dc_upload;
 #define DC_UPLOAD_DATA_MAX  (960u * 1024)
 
 struct dc_uploads {
-    /* Push source locks and the job table's lock may be taken while this is held. */
+    /* Fed source locks and the job table's lock may be taken while this is held. */
     struct dc_monitor monitor;
     struct dc_upload *first;
     unsigned n_done;
@@ -69,8 +69,8 @@ void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job);
 int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
                    const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
                    struct dc_err *err);
-/* Creates the push source for the next engine run. It is valid until dc_upload_end_run(). */
-int dc_upload_begin_run(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err);
+/* Creates the fed source for the next engine run. It is valid until dc_upload_end_run(). */
+int dc_upload_begin_run(struct dc_upload *u, struct dc_fed_source **ret, struct dc_err *err);
 enum dc_upload_next {
     DC_UPLOAD_ENDS,
     DC_UPLOAD_AGAIN,  /* The client is starting over: run the engine again. */

@@ -17,9 +17,9 @@ struct dc_upload {
     char claim[DC_NODE_STR_MAX];
     char checksum[DC_DIGEST_TEXT];
     Decant__V1alpha1__ContentType content_type;
-    struct dc_push_source *push_source; /* NULL between engine runs. */
-    unsigned users;         /* Number of calls using `push_source`, which keep it alive. */
-    unsigned waiting;       /* Number of calls waiting for a push source. */
+    struct dc_fed_source *fed_source; /* NULL between engine runs. */
+    unsigned users;         /* Number of calls using `fed_source`, which keep it alive. */
+    unsigned waiting;       /* Number of calls waiting for a fed source. */
     unsigned run;           /* Changes with each engine run. */
     bool active;            /* Data has arrived in this run, and the job has a run slot. */
     bool resume_file_saved; /* The size and first bytes were saved for resuming. */
@@ -58,14 +58,14 @@ bool dc_upload_busy(const struct dc_upload *u);
  * they determine the format and are saved for resuming. Requires the uploads lock.
  */
 bool dc_upload_allows_pipelining(const struct dc_upload *u,
-                                 const struct dc_push_source_state *s);
+                                 const struct dc_fed_source_state *s);
 /*
  * Returns true if the job has no thread and waits for its first bytes or its volume. Requires
  * the uploads lock.
  */
 bool dc_upload_parked(const struct dc_upload *u);
 /*
- * Saves the size and first bytes, for resuming after a restart. Call with the push source
+ * Saves the size and first bytes, for resuming after a restart. Call with the fed source
  * acquired and without the uploads lock.
  */
-void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in);
+void dc_upload_save_resume_file(struct dc_upload *u, struct dc_fed_source *in);

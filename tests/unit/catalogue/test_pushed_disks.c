@@ -3,8 +3,8 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
-#include "catalogue/push_source.h"
 #include "catalogue/retention_decision.h"
+#include "catalogue/source_id.h"
 
 /* The scene's `b` maps names to backups, oldest first. Each has its pushed volumes in `v`. */
 static struct dc_catalogue make_catalogue(const struct scene *s)

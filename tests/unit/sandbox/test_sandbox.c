@@ -29,7 +29,7 @@
 #include "sandbox/job.h"
 #include "sandbox/network.h"
 #include "sandbox/sandbox.h"
-#include "source/push_source.h"
+#include "source/fed_source.h"
 #include "unit/sandbox/faults.h"
 #include "unit/sandbox/run.h"
 
@@ -326,39 +326,39 @@ TEST_WITH(child_reads_an_image_that_the_node_pulled, set_up, tear_down)
 /* --- Uploads --- */
 
 /* Returns an upload with the image's first bytes, as an agent has them after a restart. */
-static struct dc_push_source *new_inlet(void)
+static struct dc_fed_source *new_inlet(void)
 {
-    const struct dc_push_source_start start = {.buffer_bytes = DC_MIB,
-                                               .total = sizeof image,
-                                               .head = image,
-                                               .head_len = DC_PUSH_SOURCE_HEAD_BYTES,
-                                               .validator = "upload"};
-    struct dc_push_source *in;
+    const struct dc_fed_source_start start = {.buffer_bytes = DC_MIB,
+                                              .total = sizeof image,
+                                              .head = image,
+                                              .head_len = DC_FED_SOURCE_HEAD_BYTES,
+                                              .validator = "upload"};
+    struct dc_fed_source *in;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_push_source_new(&start, &in, &err), 0);
+    assert_int_equal(dc_fed_source_new(&start, &in, &err), 0);
     return in;
 }
 
 /* Returns the offset of the first requested byte. */
-static uint64_t send_up_to(struct run *r, struct dc_push_source *in, uint64_t end)
+static uint64_t send_up_to(struct run *r, struct dc_fed_source *in, uint64_t end)
 {
-    struct dc_push_source_state s = {0};
+    struct dc_fed_source_state s = {0};
     struct dc_err err = {0};
 
-    for (; !s.ready && !r->ended; dc_push_source_get_state(in, &s))
+    for (; !s.ready && !r->ended; dc_fed_source_get_state(in, &s))
         step_loop(r);
     const uint64_t first = s.wanted;
     for (; s.wanted < end && !r->ended; step_loop(r))
         assert_int_equal(
-            dc_push_source_put(in, s.wanted, image + s.wanted, end - s.wanted, 0, &s, &err), 0);
+            dc_fed_source_put(in, s.wanted, image + s.wanted, end - s.wanted, 0, &s, &err), 0);
     return first;
 }
 
 TEST_WITH(killed_upload_resumes, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_INLET, "ns/upload");
-    struct dc_push_source_state s;
+    struct dc_fed_source_state s;
     struct dc_err err = {0};
     char journal[PATH_BYTES];
     struct run r;
@@ -367,26 +367,26 @@ TEST_WITH(killed_upload_resumes, set_up, tear_down)
     spec.source.inlet = new_inlet();
     start_fill(&r, DC_SANDBOXING_AUTO, &spec);
     assert_int_equal(send_up_to(&r, spec.source.inlet, 5 * DC_MIB / 2),
-                     DC_PUSH_SOURCE_HEAD_BYTES);
+                     DC_FED_SOURCE_HEAD_BYTES);
     while (!r.ended && !(r.progress.durable > 0 && r.progress.resumable))
         step_loop(&r);
     assert_false(r.ended);
     assert_true(last_child > 0 && kill(last_child, SIGKILL) == 0);
     await_end(&r);
     assert_ends(&r, DC_INTERNAL, "was killed");
-    dc_push_source_get_state(spec.source.inlet, &s);
+    dc_fed_source_get_state(spec.source.inlet, &s);
     assert_true(s.closed);
-    dc_push_source_free(spec.source.inlet);
+    dc_fed_source_free(spec.source.inlet);
 
     spec.source.inlet = new_inlet();
     start_fill(&r, DC_SANDBOXING_AUTO, &spec);
-    assert_true(send_up_to(&r, spec.source.inlet, sizeof image) > DC_PUSH_SOURCE_HEAD_BYTES);
-    assert_int_equal(dc_push_source_end(spec.source.inlet, &err), 0);
+    assert_true(send_up_to(&r, spec.source.inlet, sizeof image) > DC_FED_SOURCE_HEAD_BYTES);
+    assert_int_equal(dc_fed_source_end(spec.source.inlet, &err), 0);
     await_end(&r);
     assert_ends(&r, DC_OK, "");
     assert_true(r.progress.resumed > 0);
     assert_holds(target, image, sizeof image);
-    dc_push_source_free(spec.source.inlet);
+    dc_fed_source_free(spec.source.inlet);
 }
 
 static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind kind)
@@ -396,9 +396,9 @@ static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind k
     (void)dc_fail(&why, kind, 0, "the sender's reason");
     spec.source.kind = DC_SOURCE_INLET;
     spec.source.inlet = new_inlet();
-    dc_push_source_fail(spec.source.inlet, &why);
+    dc_fed_source_fail(spec.source.inlet, &why);
     const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
-    dc_push_source_free(spec.source.inlet);
+    dc_fed_source_free(spec.source.inlet);
     return r;
 }
 

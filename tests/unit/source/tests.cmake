@@ -4,7 +4,7 @@ target_link_options(test_source_file PRIVATE -Wl,--wrap=lseek) # Counts the seek
 decant_test(unit mounted_image SOURCES source_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_source)
 decant_test(unit source_blank SOURCES source_fixture.c LINK decant_source)
 decant_test(unit source_stream SOURCES source_fixture.c LINK decant_source)
-decant_test(unit push_source SOURCES source_fixture.c LINK decant_source)
+decant_test(unit fed_source SOURCES source_fixture.c LINK decant_source)
 # Some devices cannot be polled. The test simulates one with a pipe.
 target_link_options(test_source_stream PRIVATE -Wl,--wrap=epoll_ctl)
 decant_test(unit source_faults

@@ -59,8 +59,8 @@ static char *name_source(const char *path)
                                                                                       : real);
 }
 
-int dc_standalone_identify_source(const char *path, const char *id,
-                                  char ret[DC_PUSH_SOURCE_SIZE], struct dc_err *err)
+int dc_standalone_identify_source(const char *path, const char *id, char ret[DC_SOURCE_ID_SIZE],
+                                  struct dc_err *err)
 {
     dc_autofree char *name = id ? strdup(id) : name_source(path);
     char hash[DC_SHA256_HEX];
@@ -69,7 +69,7 @@ int dc_standalone_identify_source(const char *path, const char *id,
         return dc_fail(err, DC_DEVICE, errno, "DISK %s", path);
     if (dc_sha256_hex(name, strlen(name), hash, err) != 0)
         return -1;
-    (void)snprintf(ret, DC_PUSH_SOURCE_SIZE, "%.16s %.230s", hash, name);
+    (void)snprintf(ret, DC_SOURCE_ID_SIZE, "%.16s %.230s", hash, name);
     return 0;
 }
 

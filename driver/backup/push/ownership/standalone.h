@@ -13,16 +13,16 @@
 #define DC_MARKER_CONTENT "\ncontent "
 
 /* Marker key whose value identifies the disk or directory that was pushed. */
-#define DC_MARKER_SOURCE    "\nsource "
-#define DC_PUSH_SOURCE_SIZE 256
-#define DC_PUSH_RUN_SIZE    17
+#define DC_MARKER_SOURCE  "\nsource "
+#define DC_SOURCE_ID_SIZE 256
+#define DC_PUSH_RUN_SIZE  17
 
 /*
  * Builds the value for DC_MARKER_SOURCE from `id` or, if that is NULL, from this host's name
  * and the path. It starts with a hash, because the rest may be truncated.
  */
-int dc_standalone_identify_source(const char *path, const char *id,
-                                  char ret[DC_PUSH_SOURCE_SIZE], struct dc_err *err);
+int dc_standalone_identify_source(const char *path, const char *id, char ret[DC_SOURCE_ID_SIZE],
+                                  struct dc_err *err);
 
 /*
  * Returns the real name of the base backup `since`, which may be a symbolic link that moves

@@ -6,8 +6,8 @@
 #include "cli/protect/backups/last_copies.h"
 
 #include "base/num.h"
-#include "catalogue/push_source.h"
 #include "catalogue/retention_decision.h"
+#include "catalogue/source_id.h"
 #include "copy/report.h"
 
 /*

@@ -10,7 +10,7 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "catalogue/lineage.h"
-#include "catalogue/push_source.h"
+#include "catalogue/source_id.h"
 #include "chain/manifests_header.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/text_output.h"

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sandbox/push_source_proxy.c - passes an upload, or a volume on another node, to the child.
+ * sandbox/fed_source_proxy.c - passes an upload, or a volume on another node, to the child.
  *
  * There is no read-ahead: the sender is asked for an offset only when the child's engine needs
  * it.
  */
-#include "sandbox/push_source_proxy.h"
+#include "sandbox/fed_source_proxy.h"
 
 #include "base/num.h"
 
@@ -15,14 +15,14 @@
  */
 static void wake_child(void *arg)
 {
-    const struct sandbox_push_source *in = arg;
+    const struct sandbox_fed_source *in = arg;
     const struct sandbox_command order = {.type = SANDBOX_WAKE};
 
     (void)sandbox_send(in->orders, &order, sizeof order, -1);
 }
 
-int sandbox_push_source_open(struct sandbox_push_source *in, struct dc_loop *loop,
-                             const struct dc_source_spec *spec, int orders, struct dc_err *err)
+int sandbox_fed_source_open(struct sandbox_fed_source *in, struct dc_loop *loop,
+                            const struct dc_source_spec *spec, int orders, struct dc_err *err)
 {
     struct dc_source_options options;
 
@@ -32,21 +32,21 @@ int sandbox_push_source_open(struct sandbox_push_source *in, struct dc_loop *loo
                                &in->source, err);
 }
 
-void sandbox_push_source_close(struct sandbox_push_source *in)
+void sandbox_fed_source_close(struct sandbox_fed_source *in)
 {
     if (in->source)
         dc_stage_close(&in->source->st);
     in->source = NULL;
 }
 
-bool sandbox_push_source_is_usable(const struct sandbox_push_source *in)
+bool sandbox_fed_source_is_usable(const struct sandbox_fed_source *in)
 {
     return in->source && in->source->st.last != DC_PULL_FAIL;
 }
 
-void sandbox_push_source_read(struct sandbox_push_source *in, uint64_t most,
-                              struct sandbox_shared_buffer *window, struct sandbox_pulled *ret,
-                              struct dc_err *err)
+void sandbox_fed_source_read(struct sandbox_fed_source *in, uint64_t most,
+                             struct sandbox_shared_buffer *window, struct sandbox_pulled *ret,
+                             struct dc_err *err)
 {
     struct dc_span span = {.buf = window->pulled, .cap = DC_MIN(most, sizeof window->pulled)};
 

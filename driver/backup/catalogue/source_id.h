@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/push_source.h - decides which pushed backups are of the same disk. Does no I/O.
+ * catalogue/source_id.h - decides which pushed backups are of the same disk. Does no I/O.
  *
  * Users choose the names of directories and volumes, so several disks can share both a URL and
  * a volume name.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/push_source.c - compares the sources, names and times of pushed backups. */
-#include "catalogue/push_source.h"
+/* catalogue/source_id.c - compares the sources, names and times of pushed backups. */
+#include "catalogue/source_id.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/push_source.c - a source whose data and zeros come from other threads.
+ * source/fed_source.c - a source whose data and zeros come from other threads.
  *
  * `base` is the offset of the oldest byte in the ring. A seek outside the buffered range
  * discards the ring's contents, and the sender must continue at the new offset.
@@ -8,7 +8,7 @@
  * The source becomes ready when a pull first finds the ring empty. Until then, the fill may
  * still seek.
  */
-#include "source/push_source.h"
+#include "source/fed_source.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -27,7 +27,7 @@
 #include "source/receive_buffer.h"
 #include "source/source.h"
 
-struct dc_push_source {
+struct dc_fed_source {
     /*
      * Protects all fields. The wakeup is signalled with this lock held, but no other lock is
      * taken.
@@ -41,23 +41,23 @@ struct dc_push_source {
     bool asleep;                      /* The fill is waiting for the wakeup. */
     struct dc_err failed;
     char validator[128];
-    char head[DC_PUSH_SOURCE_HEAD_BYTES];
+    char head[DC_FED_SOURCE_HEAD_BYTES];
     size_t head_len;
     struct source_push *stage; /* The open pipeline stage, or NULL. */
 };
 
 struct source_push {
     struct dc_source src;
-    struct dc_push_source *in;
+    struct dc_fed_source *in;
     struct dc_wakeup wakeup;
 };
 
-int dc_push_source_new(const struct dc_push_source_start *start, struct dc_push_source **ret,
-                       struct dc_err *err)
+int dc_fed_source_new(const struct dc_fed_source_start *start, struct dc_fed_source **ret,
+                      struct dc_err *err)
 {
-    dc_autofree struct dc_push_source *in = calloc(1, sizeof *in);
+    dc_autofree struct dc_fed_source *in = calloc(1, sizeof *in);
 
-    assert(start->head_len <= DC_PUSH_SOURCE_HEAD_BYTES &&
+    assert(start->head_len <= DC_FED_SOURCE_HEAD_BYTES &&
            start->buffer_bytes > start->head_len);
     if (!in || source_ring_init(&in->ring, start->buffer_bytes) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer of an upload");
@@ -75,7 +75,7 @@ int dc_push_source_new(const struct dc_push_source_start *start, struct dc_push_
     return 0;
 }
 
-void dc_push_source_free(struct dc_push_source *in)
+void dc_fed_source_free(struct dc_fed_source *in)
 {
     if (!in)
         return;
@@ -87,28 +87,28 @@ void dc_push_source_free(struct dc_push_source *in)
 
 /* --- Called with the lock held --- */
 
-static uint64_t get_wanted_offset(const struct dc_push_source *in)
+static uint64_t get_wanted_offset(const struct dc_fed_source *in)
 {
     return in->base + in->ring.len + in->zeros;
 }
 
-static void wake_fill(struct dc_push_source *in)
+static void wake_fill(struct dc_fed_source *in)
 {
     if (in->stage && in->asleep)
         dc_wakeup_signal(&in->stage->wakeup);
     in->asleep = false;
 }
 
-static void copy_state(const struct dc_push_source *in, struct dc_push_source_state *ret)
+static void copy_state(const struct dc_fed_source *in, struct dc_fed_source_state *ret)
 {
-    *ret = (struct dc_push_source_state){.wanted = get_wanted_offset(in),
-                                         .total = in->total,
-                                         .ready = in->ready && !in->closed,
-                                         .ended = in->ended,
-                                         .closed = in->closed};
+    *ret = (struct dc_fed_source_state){.wanted = get_wanted_offset(in),
+                                        .total = in->total,
+                                        .ready = in->ready && !in->closed,
+                                        .ended = in->ended,
+                                        .closed = in->closed};
 }
 
-static void save_head_bytes(struct dc_push_source *in, uint64_t off, const char *data,
+static void save_head_bytes(struct dc_fed_source *in, uint64_t off, const char *data,
                             size_t len)
 {
     if (off != in->head_len || in->head_len == sizeof in->head)
@@ -119,7 +119,7 @@ static void save_head_bytes(struct dc_push_source *in, uint64_t off, const char 
 }
 
 /* Buffers as much data as fits, and returns the byte count. */
-static size_t put_some(struct dc_push_source *in, const char *data, size_t len)
+static size_t put_some(struct dc_fed_source *in, const char *data, size_t len)
 {
     size_t n = DC_MIN(len, in->ring.cap - in->ring.len);
 
@@ -132,7 +132,7 @@ static size_t put_some(struct dc_push_source *in, const char *data, size_t len)
     return n;
 }
 
-static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len,
+static int check_put(const struct dc_fed_source *in, uint64_t off, uint64_t len,
                      struct dc_err *err)
 {
     uint64_t end;
@@ -153,14 +153,14 @@ static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len
 
 /* --- Called by senders --- */
 
-void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_state *ret)
+void dc_fed_source_get_state(struct dc_fed_source *in, struct dc_fed_source_state *ret)
 {
     dc_monitor_lock(&in->monitor);
     copy_state(in, ret);
     dc_monitor_unlock(&in->monitor);
 }
 
-void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms)
+void dc_fed_source_wait_ready(struct dc_fed_source *in, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
@@ -170,7 +170,7 @@ void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms)
     dc_monitor_unlock(&in->monitor);
 }
 
-void dc_push_source_wait_offset(struct dc_push_source *in, uint64_t off, uint32_t ms)
+void dc_fed_source_wait_offset(struct dc_fed_source *in, uint64_t off, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
@@ -181,7 +181,7 @@ void dc_push_source_wait_offset(struct dc_push_source *in, uint64_t off, uint32_
     dc_monitor_unlock(&in->monitor);
 }
 
-int dc_push_source_set_total(struct dc_push_source *in, uint64_t total, struct dc_err *err)
+int dc_fed_source_set_total(struct dc_fed_source *in, uint64_t total, struct dc_err *err)
 {
     int rc = 0;
 
@@ -199,7 +199,7 @@ int dc_push_source_set_total(struct dc_push_source *in, uint64_t total, struct d
 }
 
 /* Writes one whole buffer. Returns false on a timeout, seek or close. The lock must be held. */
-static bool put_piece(struct dc_push_source *in, const struct iovec *piece, uint64_t until)
+static bool put_piece(struct dc_fed_source *in, const struct iovec *piece, uint64_t until)
 {
     size_t done = 0;
     bool more = true;
@@ -215,9 +215,9 @@ static bool put_piece(struct dc_push_source *in, const struct iovec *piece, uint
     return done == piece->iov_len;
 }
 
-int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
-                              const struct iovec *pieces, size_t n, uint32_t ms,
-                              struct dc_push_source_state *ret, struct dc_err *err)
+int dc_fed_source_put_pieces(struct dc_fed_source *in, uint64_t off, const struct iovec *pieces,
+                             size_t n, uint32_t ms, struct dc_fed_source_state *ret,
+                             struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
     size_t len = 0;
@@ -235,16 +235,16 @@ int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
     return rc;
 }
 
-int dc_push_source_put(struct dc_push_source *in, uint64_t off, const void *data, size_t len,
-                       uint32_t ms, struct dc_push_source_state *ret, struct dc_err *err)
+int dc_fed_source_put(struct dc_fed_source *in, uint64_t off, const void *data, size_t len,
+                      uint32_t ms, struct dc_fed_source_state *ret, struct dc_err *err)
 {
     const struct iovec piece = {(void *)(uintptr_t)data, len};
 
-    return dc_push_source_put_pieces(in, off, &piece, 1, ms, ret, err);
+    return dc_fed_source_put_pieces(in, off, &piece, 1, ms, ret, err);
 }
 
-int dc_push_source_put_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
-                             struct dc_err *err)
+int dc_fed_source_put_zeros(struct dc_fed_source *in, uint64_t off, uint64_t len,
+                            struct dc_err *err)
 {
     dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
@@ -257,7 +257,7 @@ int dc_push_source_put_zeros(struct dc_push_source *in, uint64_t off, uint64_t l
     return rc;
 }
 
-int dc_push_source_end(struct dc_push_source *in, struct dc_err *err)
+int dc_fed_source_end(struct dc_fed_source *in, struct dc_err *err)
 {
     int rc = 0;
 
@@ -275,7 +275,7 @@ int dc_push_source_end(struct dc_push_source *in, struct dc_err *err)
     return rc;
 }
 
-void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why)
+void dc_fed_source_fail(struct dc_fed_source *in, const struct dc_err *why)
 {
     dc_monitor_lock(&in->monitor);
     in->failed = *why;
@@ -283,7 +283,7 @@ void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why)
     dc_monitor_unlock(&in->monitor);
 }
 
-size_t dc_push_source_copy_head(struct dc_push_source *in, void *to, size_t cap)
+size_t dc_fed_source_copy_head(struct dc_fed_source *in, void *to, size_t cap)
 {
     dc_monitor_lock(&in->monitor);
     bool all = in->head_len == sizeof in->head;
@@ -297,7 +297,7 @@ size_t dc_push_source_copy_head(struct dc_push_source *in, void *to, size_t cap)
 
 static void set_source_info(struct source_push *s)
 {
-    struct dc_push_source *in = s->in;
+    struct dc_fed_source *in = s->in;
 
     s->src.has_info = true;
     s->src.info.served_bytes = in->total;
@@ -309,7 +309,7 @@ static void set_source_info(struct source_push *s)
 
 static enum dc_pull handle_empty_ring(struct source_push *s)
 {
-    struct dc_push_source *in = s->in;
+    struct dc_fed_source *in = s->in;
 
     if (in->ended || in->base >= in->end) {
         set_source_info(s);
@@ -324,7 +324,7 @@ static enum dc_pull handle_empty_ring(struct source_push *s)
 
 static enum dc_pull pull_locked(struct source_push *s, struct dc_span *span, struct dc_err *err)
 {
-    struct dc_push_source *in = s->in;
+    struct dc_fed_source *in = s->in;
 
     if (in->failed.kind != DC_OK) {
         *err = in->failed;
@@ -362,7 +362,7 @@ static enum dc_pull push_pull(struct dc_stage *st, struct dc_span *span, struct 
 static int push_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct source_push *s = (struct source_push *)st;
-    struct dc_push_source *in = s->in;
+    struct dc_fed_source *in = s->in;
 
     (void)err;
     dc_monitor_lock(&in->monitor);
