@@ -192,7 +192,7 @@ static int check_sandboxing(struct dc_agent *agent, struct dc_err *err)
         return -1;
     /* If allocating the pre-started child fails, each job starts its own. */
     if (!dc_agent_is_worker(agent))
-        agent->sandboxing.spare = dc_sandboxed_spare_new(agent->sandboxing.program);
+        agent->sandboxing.idle_child = dc_idle_child_new(agent->sandboxing.program);
     return 0;
 }
 
@@ -286,7 +286,7 @@ bool dc_agent_stop(struct dc_agent *agent)
         return false;
     dc_node_http_stop(agent->http);
     dc_loop_threads_free(agent->writers);
-    dc_sandboxed_spare_free(agent->sandboxing.spare);
+    dc_idle_child_free(agent->sandboxing.idle_child);
     dc_table_free(agent->table);
     dc_node_metrics_free(agent->metrics);
     dc_fill_log_free(agent->fill_log);

@@ -29,9 +29,9 @@
 #include "sandbox/child_task.h"
 #include "sandbox/child_tree.h"
 #include "sandbox/drop_privileges.h"
+#include "sandbox/idle_child.h"
 #include "sandbox/process.h"
 #include "sandbox/sandbox.h"
-#include "sandbox/spare_process.h"
 #include "source/source.h"
 
 enum { ALIVE_MS = 1000 };
@@ -360,7 +360,7 @@ static int enter_target(struct sandbox_job *job, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static _Noreturn void run_child(bool is_spare, const struct dc_task *const *tasks)
+static _Noreturn void run_child(bool is_idle, const struct dc_task *const *tasks)
 {
     struct child c = {
         .tasks = tasks,
@@ -370,7 +370,7 @@ static _Noreturn void run_child(bool is_spare, const struct dc_task *const *task
     struct dc_err err = {0};
 
     (void)close(SANDBOX_FD_PROGRAM);
-    if (is_spare)
+    if (is_idle)
         await_job(c.jobs);
     else
         read_job(SANDBOX_FD_JOB, 1, c.jobs);
@@ -395,20 +395,20 @@ static _Noreturn void run_child(bool is_spare, const struct dc_task *const *task
     _exit(EXIT_SUCCESS);
 }
 
-static void run_spare(void)
+static void run_idle_child(void)
 {
     run_child(true, NULL);
 }
 
 void dc_sandboxed_main(int argc, char **argv, const struct dc_task *const *tasks)
 {
-    if (argc == 2 && strcmp(argv[1], SANDBOX_ARGUMENT_SPARE) == 0)
-        run_spare();
+    if (argc == 2 && strcmp(argv[1], SANDBOX_ARGUMENT_IDLE) == 0)
+        run_idle_child();
     if (argc == 2 && strcmp(argv[1], SANDBOX_ARGUMENT) == 0)
         run_child(false, tasks);
 }
 
-struct dc_sandboxed_spare *dc_sandboxed_spare_fork(char **argv)
+struct dc_idle_child *dc_idle_child_fork(char **argv)
 {
-    return sandbox_spare_fork(argv, run_spare);
+    return sandbox_idle_child_fork(argv, run_idle_child);
 }

@@ -16,11 +16,11 @@
 #include "sink/target.h"
 
 /*
- * The child's only argument. A spare (pre-started) child gets its job with the first command,
+ * The child's only argument. An idle (pre-started) child gets its job with the first command,
  * and any input stream with the second.
  */
-#define SANDBOX_ARGUMENT       "--confined-child"
-#define SANDBOX_ARGUMENT_SPARE "--confined-spare"
+#define SANDBOX_ARGUMENT      "--confined-child"
+#define SANDBOX_ARGUMENT_IDLE "--confined-spare"
 
 /*
  * If this environment variable is non-empty, an unexpected seccomp denial terminates the child.

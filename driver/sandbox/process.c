@@ -111,8 +111,9 @@ static int spawn_child(const char *program, const struct sandbox_job *job,
                        const int fds[SANDBOX_FDS], pid_t *ret)
 {
     static char name[] = NAME, argument[] = SANDBOX_ARGUMENT,
-                of_spare[] = SANDBOX_ARGUMENT_SPARE;
-    char *args[] = {name, job ? argument : of_spare, NULL}, *variables[VARIABLES_MAX + 1] = {0};
+                idle_argument[] = SANDBOX_ARGUMENT_IDLE;
+    char *args[] = {name, job ? argument : idle_argument, NULL},
+         *variables[VARIABLES_MAX + 1] = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     const sigset_t stops = get_blocked_signals();

@@ -24,14 +24,14 @@ struct sandbox_process {
 
 /*
  * Starts `program`, or this program if that is NULL. `job` is an unpacked job, or NULL to start
- * a spare child. `ring` is an io_uring descriptor or negative. Fails with DC_UNSUPPORTED if the
+ * an idle child. `ring` is an io_uring descriptor or negative. Fails with DC_UNSUPPORTED if the
  * program cannot run here.
  */
 int sandbox_process_start(struct sandbox_process *p, const char *program,
                           const struct sandbox_job *job, int ring, struct dc_err *err);
 /*
- * Forks a spare child that calls run(), which must not return. Returns false on failure. See
- * dc_sandboxed_spare_fork().
+ * Forks an idle child that calls run(), which must not return. Returns false on failure. See
+ * dc_idle_child_fork().
  */
 bool sandbox_process_fork(struct sandbox_process *p, int ring, char **argv, void (*run)(void));
 /* Saves the descriptor and flags of the job's source in `p`, if it is a stream. */

@@ -14,7 +14,7 @@
  *   requests.c, network.c               how the parent checks and serves requests
  *   ca_bundle.c, fed_source_proxy.c     CA certificates and uploaded data for the child
  *   process.c                           starting, logging and reaping the child
- *   spare_process.c                     a child that is started in advance
+ *   idle_child.c                        a child that is started in advance
  *   supervisor.c                        the life cycle of a child's jobs
  *   child_tree.c, tree_reader_proxy.c   reading a volume's files in a child
  *   child_task.c, task.c                other work with a server, such as a push
@@ -80,14 +80,14 @@ struct dc_sandboxed_group {
 };
 
 /*
- * Creates a holder for a "spare" child process, which is started in advance to reduce the next
+ * Creates a holder for an idle child process, which is started in advance to reduce the next
  * job's latency. One is kept ready after the first job. Several loops may share the holder. It
  * must outlive them, and none of their threads may exit while another has a job.
  *
  * `program` is borrowed, and is as in struct dc_sandbox_options. Returns NULL if out of memory.
  */
-struct dc_sandboxed_spare *dc_sandboxed_spare_new(const char *program);
-void dc_sandboxed_spare_free(struct dc_sandboxed_spare *spare);
+struct dc_idle_child *dc_idle_child_new(const char *program);
+void dc_idle_child_free(struct dc_idle_child *idle_child);
 
 #define DC_OWN_DESCRIPTORS "/proc/self/fd/"
 
@@ -99,7 +99,7 @@ struct dc_sandbox_options {
      */
     const char *program;
     struct dc_sandboxed_group *group; /* May be NULL. */
-    struct dc_sandboxed_spare *spare; /* May be NULL. */
+    struct dc_idle_child *idle_child; /* May be NULL. */
     /* Where readers of a tree keep a long list of files. NULL means $TMPDIR or /var/tmp. */
     const char *spill_dir;
 };
@@ -170,4 +170,4 @@ void dc_sandboxed_main(int argc, char **argv, const struct dc_task *const *tasks
  * Call this before reading secrets or starting threads. Returns NULL if out of memory. The
  * program must link child.c.
  */
-struct dc_sandboxed_spare *dc_sandboxed_spare_fork(char **argv);
+struct dc_idle_child *dc_idle_child_fork(char **argv);

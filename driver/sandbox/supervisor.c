@@ -22,7 +22,7 @@
 #include "location/source_kinds.h"
 #include "location/spec_fields.h"
 #include "net/loop.h"
-#include "sandbox/spare_process.h"
+#include "sandbox/idle_child.h"
 
 /*
  * Timeouts count ticks rather than elapsed time, so that suspending the parent does not trigger
@@ -42,7 +42,7 @@ struct sandbox_supervisor {
     struct dc_loop *loop;
     struct dc_sandboxed_group *group; /* NULL if the child accepts no more jobs. */
     /* Replenished after a second or when the child ends, so as not to slow the job's start. */
-    struct dc_sandboxed_spare *spare;
+    struct dc_idle_child *idle_child;
     enum child_state state;
     bool was_ready;
     const char *input; /* What the child parses, for error messages. */
@@ -150,7 +150,7 @@ static void free_supervisor(struct sandbox_supervisor *s)
 static void finish_child(struct sandbox_supervisor *s)
 {
     struct dc_sandboxed *jobs[SANDBOX_JOBS_MAX];
-    struct dc_sandboxed_spare *spare = s->spare;
+    struct dc_idle_child *idle_child = s->idle_child;
     struct dc_err why = s->err;
 
     while (sandbox_process_log(&s->process, get_id(s)) > 0)
@@ -165,7 +165,7 @@ static void finish_child(struct sandbox_supervisor *s)
         if (jobs[i])
             finish_job(jobs[i], &why);
     }
-    sandbox_spare_renew(spare);
+    sandbox_idle_child_renew(idle_child);
 }
 
 static void begin_ending(struct sandbox_supervisor *s)
@@ -404,7 +404,7 @@ static void report_stalled_target(const struct sandbox_supervisor *s)
 static void watch_child(struct sandbox_supervisor *s)
 {
     dc_loop_timer_arm(s->loop, &s->tick, TICK_MS);
-    sandbox_spare_renew(dc_steal(s->spare));
+    sandbox_idle_child_renew(dc_steal(s->idle_child));
     for (unsigned i = 0; i < s->n_jobs; i++) {
         if (s->jobs[i] && !s->jobs[i]->reported)
             watch_job(s, s->jobs[i]);
@@ -505,7 +505,7 @@ static int start_child(struct sandbox_supervisor *s, struct dc_sandboxed *c,
 {
     if (prepare_job(c, job, s, err) != 0)
         return -1;
-    if (!sandbox_spare_take(s->spare, &c->requests, &s->process) &&
+    if (!sandbox_idle_child_take(s->idle_child, &c->requests, &s->process) &&
         sandbox_process_start(&s->process, program, &c->job, c->requests.ring, err) != 0)
         return -1;
     if (dc_source_has_trait(&job->spec.source, DC_TRAIT_PUSHED) &&
@@ -538,7 +538,7 @@ int sandbox_supervise(struct dc_sandboxed *c, const struct sandbox_job *job,
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
     *s = (struct sandbox_supervisor){
         .loop = c->loop,
-        .spare = options->spare,
+        .idle_child = options->idle_child,
         .input = job->kind == SANDBOX_TASK ? "the server's responses" : "the image",
         .process = SANDBOX_NO_PROCESS,
         .network = sandbox_network_new(&job->spec.source),

@@ -37,7 +37,7 @@ struct dc_sandboxed {
 };
 
 /*
- * Runs `job` in the group's child if that has the same source, otherwise in a spare or new
+ * Runs `job` in the group's child if that has the same source, otherwise in an idle or new
  * child. `c` must come from malloc(), and is freed before done() is called. Fails with
  * DC_UNSUPPORTED if this host cannot start a child.
  */

@@ -64,7 +64,7 @@ static int dispatch_task(const struct dc_sandbox_options *options, const struct 
                          struct child_wait *w)
 {
     /*
-     * Do not use a spare child: children die with the thread that started them, and this thread
+     * Do not use an idle child: children die with the thread that started them, and this thread
      * may exit.
      */
     const struct dc_sandbox_options alone = {.mode = options->mode,

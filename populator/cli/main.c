@@ -130,9 +130,9 @@ static int run_sandboxed(const struct copy_settings *s, char **argv,
     struct dc_sandbox_options options = {.mode = (enum dc_sandboxing)s->sandboxing};
 
     if (options.mode != DC_SANDBOXING_OFF)
-        options.spare = dc_sandboxed_spare_fork(argv);
+        options.idle_child = dc_idle_child_fork(argv);
     const enum copy_exit code = run(s, &options);
-    dc_sandboxed_spare_free(options.spare);
+    dc_idle_child_free(options.idle_child);
     return (int)code;
 }
 

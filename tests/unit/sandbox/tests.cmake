@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module sandbox sandbox_features shared_child spare)
+foreach(module sandbox sandbox_features shared_child idle_child)
     decant_test(unit ${module} SOURCES faults.c run.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_sandbox sandboxed_child)
@@ -14,7 +14,7 @@ target_link_options(test_sandboxed_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,
     -Wl,--wrap=spool_in_spill_dir -Wl,--wrap=dc_file_create_spill)
 
 # Their children make forbidden calls on purpose, and check the errors.
-set_tests_properties(unit/sandbox unit/shared_child unit/spare unit/sandboxed_tree PROPERTIES ENVIRONMENT DECANT_STRICT_FILTER=)
+set_tests_properties(unit/sandbox unit/shared_child unit/idle_child unit/sandboxed_tree PROPERTIES ENVIRONMENT DECANT_STRICT_FILTER=)
 
 add_executable(tree_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/confinement/tree.c)
 target_link_libraries(tree_bench PRIVATE decant_sandbox sandboxed_child)

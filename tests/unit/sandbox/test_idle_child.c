@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sandbox/test_spare.c - a child that is started ahead of its job. This program also runs as
- * the child.
+ * sandbox/test_idle_child.c - a child that is started ahead of its job. This program also runs
+ * as the child.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -82,7 +82,7 @@ static int set_up(void **state)
     assert_int_equal(dc_file_write_at(fd, image, sizeof image, 0), sizeof image);
     assert_int_equal(dc_loop_new(&loop, &err), 0);
     children = 0;
-    options.spare = dc_sandboxed_spare_new(NULL);
+    options.idle_child = dc_idle_child_new(NULL);
     const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     start_fill_on(&first, loop, &options, &spec);
     assert_int_equal(children, 1);
@@ -95,7 +95,7 @@ static int tear_down(void **state)
 {
     (void)state;
     dc_loop_free(loop);
-    dc_sandboxed_spare_free(options.spare);
+    dc_idle_child_free(options.idle_child);
     assert_true(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
     fixture_remove(dir);
     return 0;
@@ -106,12 +106,12 @@ TEST_WITH(does_one_job_like_any_child, set_up, tear_down)
     struct run r;
 
     for (int i = 0; i < 2; i++) {
-        const pid_t spare = last_child;
+        const pid_t idle_child = last_child;
 
         start_by_spare(&r, spec_of(DC_SOURCE_FILE, source));
         assert_filled(&r);
         assert_string_equal(r.progress.engine, first.progress.engine);
-        assert_true(kill(spare, 0) != 0 && errno == ESRCH);
+        assert_true(kill(idle_child, 0) != 0 && errno == ESRCH);
     }
 }
 
@@ -191,12 +191,12 @@ static bool has_ring(pid_t pid)
 TEST_WITH(keeps_nothing_that_its_job_does_not_need, set_up, tear_down)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
-    const pid_t spare = last_child;
+    const pid_t idle_child = last_child;
     struct run r;
 
     if (geteuid() != 0 || prctl(PR_CAPBSET_READ, CAP_SYS_PTRACE) != 1)
         skip_without("CAP_SYS_PTRACE");
-    for (int tries = 0; !has_proxy(spare); tries++) { /* exec(2) is still under way */
+    for (int tries = 0; !has_proxy(idle_child); tries++) { /* exec(2) is still under way */
         assert_true(tries < TRIES);
         step_loop(&first);
     }
@@ -204,11 +204,11 @@ TEST_WITH(keeps_nothing_that_its_job_does_not_need, set_up, tear_down)
     spec.source.user = "hang";
     spec.source.password = "";
     start_by_spare(&r, spec);
-    for (int tries = 0; has_proxy(spare) || has_ring(spare); tries++) {
+    for (int tries = 0; has_proxy(idle_child) || has_ring(idle_child); tries++) {
         assert_true(tries < TRIES);
         step_loop(&r);
     }
-    assert_int_equal(kill(spare, SIGKILL), 0);
+    assert_int_equal(kill(idle_child, SIGKILL), 0);
     finish(&r);
     assert_non_null(strstr(r.err.msg, "was killed"));
 }
