@@ -1,9 +1,9 @@
 // What perf/registry/run compares with: a program only, no code of ours.
 module decant.dev/perf/registry
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool github.com/google/go-containerregistry/cmd/crane
 

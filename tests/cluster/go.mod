@@ -2,10 +2,10 @@
 // ours. tests/cluster/build makes every `tool` below; see there.
 module decant.dev/tests/cluster
 
-go 1.26.0
+go 1.27.0
 
 // What go-toolchain fetches where Go is missing or too old.
-toolchain go1.26.8
+toolchain go1.27.5
 
 // What Kubernetes' own releases are built with.
 godebug default=go1.26

@@ -1,9 +1,9 @@
 // The linter of the workflows in .github: a program only, no code of ours. tests/cluster/build actionlint makes it.
 module decant.dev/tests/cluster/actionlint
 
-go 1.26.7
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

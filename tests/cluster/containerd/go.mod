@@ -3,9 +3,9 @@
 // tests/cluster/build containerd makes every `tool` below.
 module decant.dev/tests/cluster/containerd
 
-go 1.26.6
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool (
 	github.com/containerd/containerd/v2/cmd/containerd

@@ -3,9 +3,9 @@
 // tests/cluster/build coredns makes it.
 module decant.dev/tests/cluster/coredns
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool decant.dev/tests/cluster/coredns
 

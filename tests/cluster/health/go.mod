@@ -2,9 +2,9 @@
 // replacements, so that the build finds their packages compiled.
 module decant.dev/tests/cluster/health
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool decant.dev/tests/cluster/health
 

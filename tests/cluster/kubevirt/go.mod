@@ -1,9 +1,9 @@
 // What makes the kinds of KubeVirt from its types: tests/cluster/build kubevirt.
 module decant.dev/tests/cluster/kubevirt
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 require kubevirt.io/api v1.9.0
 

@@ -2,9 +2,9 @@
 // It has the libraries of ../go.mod, so that they are compiled once.
 module decant.dev/tests/cluster/local_path
 
-go 1.26.3
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool github.com/rancher/local-path-provisioner
 

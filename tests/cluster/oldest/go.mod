@@ -1,7 +1,7 @@
 // The control plane of the oldest Kubernetes that Decant supports, for the layer `oldest` of tests/run: programs only.
 module decant.dev/tests/cluster/oldest
 
-go 1.26.0
+go 1.27.0
 
 // What Kubernetes 1.30 is built for.
 godebug default=go1.22

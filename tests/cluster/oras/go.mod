@@ -1,9 +1,9 @@
 // The client with which tests push artifacts: a program only, no code of ours. tests/cluster/build oras makes it.
 module decant.dev/tests/cluster/oras
 
-go 1.26.7
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool oras.land/oras/cmd/oras
 

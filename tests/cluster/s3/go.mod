@@ -1,9 +1,9 @@
 // The S3 server that tests read from: see main.go. tests/cluster/build s3 makes it.
 module decant.dev/tests/cluster/s3
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool decant.dev/tests/cluster/s3
 

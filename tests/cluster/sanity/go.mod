@@ -2,9 +2,9 @@
 // Kubernetes does. tests/cluster/build sanity makes it.
 module decant.dev/tests/cluster/sanity
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool github.com/kubernetes-csi/csi-test/v5/cmd/csi-sanity
 

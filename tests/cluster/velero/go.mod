@@ -2,9 +2,9 @@
 // Later versions need modules that are not public.
 module decant.dev/tests/cluster/velero
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 tool (
 	github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws
