@@ -184,8 +184,8 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
         (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
         return NULL;
     json_t *metadata = json_pack("{ss}", "uid", dc_uid(restore));
-    json_t *spec = json_pack("{s{ss* ss*}}", "source", "kind", dc_json_str(workload, "kind"),
-                             "name", dc_json_str(workload, "metadata.name"));
+    json_t *spec = json_pack("{s{sO* sO*}}", "source", "kind", dc_json_at(workload, "kind"),
+                             "name", dc_json_at(workload, "metadata.name"));
 
     return json_pack("{so so sO}", "metadata", metadata, "spec", spec, "status", status);
 }

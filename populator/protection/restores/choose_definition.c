@@ -50,10 +50,10 @@ static bool restore_images(json_t *wanted, const json_t *recorded, const char *p
     json_array_foreach (dc_json_at(wanted, path), i, container) {
         const json_t *was = dc_json_find(dc_json_at(recorded, path), "name",
                                          dc_json_text_or_empty(container, "name"));
+        const char *image = dc_json_str(was, "image");
 
-        if (dc_json_str(was, "image") &&
-            strcmp(get_name_and_tag(was), get_name_and_tag(container)) != 0 &&
-            json_object_set(container, "image", json_object_get(was, "image")) != 0)
+        if (image && strcmp(get_name_and_tag(was), get_name_and_tag(container)) != 0 &&
+            !dc_json_put(container, "image", json_string(image)))
             return false;
     }
     return true;
@@ -71,7 +71,7 @@ json_t *dc_wr_adapt_present_workload(const json_t *status, const json_t *restore
     const json_t *recorded = dc_json_at(f->snapshot, "status.workload");
     dc_autojson json_t *wanted = dc_wr_copy_with_valid_claims(f->workload);
 
-    if (!wanted || !json_equal(dc_json_at(recorded, "kind"), dc_json_at(wanted, "kind")))
+    if (!json_equal(dc_json_at(recorded, "kind"), dc_json_at(wanted, "kind")))
         return dc_steal(wanted);
     if (restores_vm_state(status, wanted) && !dc_vm_update_uuid(wanted, recorded))
         return NULL;
@@ -85,8 +85,9 @@ json_t *dc_wr_adapt_present_workload(const json_t *status, const json_t *restore
 bool dc_wr_adapt_recorded_workload(json_t *wanted, const json_t *status, const json_t *restore,
                                    const struct dc_wr_findings *f)
 {
+    /* dc_vm_copy_uuid() leaves other kinds of workloads unchanged. */
     if (!f->workload)
-        return !dc_workload_is_vm(wanted) || dc_vm_copy_uuid(wanted, wanted);
+        return dc_vm_copy_uuid(wanted, wanted);
     dc_autojson json_t *present = dc_wr_copy_with_valid_claims(f->workload);
 
     /* KubeVirt then clears the condition, whichever PVCs the VM references. */

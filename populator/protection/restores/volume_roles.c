@@ -55,8 +55,9 @@ static bool add_pair(struct matching *m, const char *claim, json_t *stored, bool
 
     if (is_chosen != dc_json_strings_contain(chosen, get_stored_name(rival)))
         return !is_chosen || json_object_set(rival, "stored", stored) == 0;
-    return (chosen && !is_chosen && !dc_json_strings_contain(chosen, claim)) ||
-           dc_wr_refuse(m->refusal, "VolumesChanged",
+    if (chosen && !is_chosen && !dc_json_strings_contain(chosen, claim))
+        return true;
+    return dc_wr_refuse(m->refusal, "VolumesChanged",
                         "PVC %.150s has taken the place of both %.150s and %.150s in the "
                         "backup. Select one of these two with --pvc (spec.claimNames)",
                         claim, get_stored_name(rival), name);
@@ -112,21 +113,26 @@ json_t *dc_wr_match_roles(const json_t *restore, const json_t *volumes, const js
 
 /* --- Selected PVCs of a snapshot --- */
 
-/* KubeVirt rejects a dataVolumeTemplate that no volume references. */
-static bool replace_data_volume_template(json_t *wanted, const char *old,
-                                         const json_t *workload, const char *new)
+static void remove_data_volume_template(json_t *vm, const char *name)
 {
-    json_t *spec = json_object_get(wanted, "spec");
+    json_t *spec = json_object_get(vm, "spec");
     json_t *templates = json_object_get(spec, "dataVolumeTemplates");
-    const json_t *present =
-        dc_json_find(dc_json_at(workload, "spec.dataVolumeTemplates"), "metadata.name", new);
 
     for (size_t i = json_array_size(templates); i-- > 0;)
-        if (dc_json_text_is(json_array_get(templates, i), "metadata.name", old))
+        if (dc_json_text_is(json_array_get(templates, i), "metadata.name", name))
             (void)json_array_remove(templates, i);
     if (json_array_size(templates) == 0)
         (void)json_object_del(spec, "dataVolumeTemplates"); /* May be absent. */
-    return !present || dc_json_append(spec, "dataVolumeTemplates", json_deep_copy(present));
+}
+
+static bool copy_data_volume_template(json_t *wanted, const json_t *workload, const char *name)
+{
+    const json_t *present =
+        dc_json_find(dc_json_at(workload, "spec.dataVolumeTemplates"), "metadata.name", name);
+
+    remove_data_volume_template(wanted, name);
+    return !present || dc_json_append(json_object_get(wanted, "spec"), "dataVolumeTemplates",
+                                      json_deep_copy(present));
 }
 
 static bool is_left_out(const json_t *status, const char *claim)
@@ -134,19 +140,37 @@ static bool is_left_out(const json_t *status, const char *claim)
     return claim && !dc_json_find(json_object_get(status, "volumes"), "claimName", claim);
 }
 
+/* Returns the workload's volume of the same role if it is to replace `volume`, or else NULL. */
+static const json_t *find_replacement(const json_t *volume, const json_t *status,
+                                      const json_t *workload)
+{
+    const json_t *present = dc_wr_find_same_role(workload, volume);
+    const char *old = dc_workload_get_claim_name(volume),
+               *new = dc_workload_get_claim_name(present);
+
+    return is_left_out(status, old) && is_left_out(status, new) && strcmp(old, new) != 0
+               ? present
+               : NULL;
+}
+
 bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *workload)
 {
     json_t *volumes = dc_json_at(wanted, VOLUMES), *volume;
     size_t i;
 
+    /*
+     * KubeVirt rejects a dataVolumeTemplate that no volume references. Remove these first,
+     * because the old PVC of one volume may be the present PVC of another.
+     */
+    json_array_foreach (volumes, i, volume)
+        if (find_replacement(volume, status, workload))
+            remove_data_volume_template(wanted, dc_workload_get_claim_name(volume));
     json_array_foreach (volumes, i, volume) {
-        const json_t *present = dc_wr_find_same_role(workload, volume);
-        const char *old = dc_workload_get_claim_name(volume),
-                   *new = dc_workload_get_claim_name(present);
+        const json_t *present = find_replacement(volume, status, workload);
 
-        if (is_left_out(status, old) && is_left_out(status, new) && strcmp(old, new) != 0 &&
-            (!replace_data_volume_template(wanted, old, workload, new) ||
-             json_array_set_new(volumes, i, json_deep_copy(present)) != 0))
+        if (present && (!copy_data_volume_template(wanted, workload,
+                                                   dc_workload_get_claim_name(present)) ||
+                        json_array_set_new(volumes, i, json_deep_copy(present)) != 0))
             return false;
     }
     return true;

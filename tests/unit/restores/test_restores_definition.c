@@ -29,7 +29,10 @@ static void describe_workload(struct scene *s, const json_t *workload)
     add_text(s, "", workload, "spec.updateVolumesStrategy");
     json_array_foreach (dc_json_at(workload, SPEC "volumes"), i, each)
         scene_add(s, true, "%s", dc_workload_get_claim_name(each));
-    json_array_foreach (dc_json_at(workload, "spec.dataVolumeTemplates"), i, each)
+    const json_t *templates = dc_json_at(workload, "spec.dataVolumeTemplates");
+
+    scene_add(s, templates && json_array_size(templates) == 0, "dv=[]");
+    json_array_foreach (templates, i, each)
         add_text(s, "dv=", each, "metadata.name");
     json_array_foreach (dc_json_at(workload, SPEC "initContainers"), i, each)
         add_text(s, "init=", each, "image");
@@ -48,9 +51,10 @@ static void choose_definition(struct scene *s)
                                          hold_in_view(s, scene_list(s, DC_KUBE_VOLUMEEXPORT)),
                                      .volumes = s->objects};
     struct dc_ws_refusal refusal = {0};
-    dc_autojson json_t *status =
-        dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", &refusal);
+    dc_autojson json_t *status = NULL;
 
+    SCENE_CALL(status = dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", &refusal));
+    s->lacked_memory = !status && !refusal.reason;
     scene_add(s, !status, "%s", refusal.message);
     scene_add(s, dc_json_at(status, "operation") && dc_json_at(status, "targetUID"), "kept");
     describe_workload(s, json_object_get(status, "workload"));
@@ -88,12 +92,20 @@ static void choose_definition(struct scene *s)
     "'sourcePVCInfo':{'claimName':'src'},'destinationPVCInfo':{'claimName':'mig'}}] "
 #define HAS_STATE "now.kind=PersistentVolumeClaim now#persistent-state-for=db "
 #define PICK(name) "r.spec.claimNames=['" name "'] "
+#define NAMED(name) "{'metadata':{'name':'" name "'}}"
+#define HAD_TEMPLATES(all) IN_SNAPSHOT "workload.spec.dataVolumeTemplates=[" all "] "
+/* The volumes a and b had the PVCs root and logs, and now have these. */
+#define TWO_DISKS(a, b) \
+    IN_SNAPSHOT "workload." SPEC "volumes=[" DISK("a", "root") "," DISK("b", "logs") "] " \
+    HAD_TEMPLATES(NAMED("root") "," NAMED("logs")) \
+    "db." SPEC "volumes=[" DISK("a", a) "," DISK("b", b) "] " \
+    "db.spec.dataVolumeTemplates=[" NAMED(a) "," NAMED(b) "] "
 #define IS_UNDO \
     "snapshot.spec.undo={} " IN_SNAPSHOT "volumes=[" STATE "] state.kind=PersistentVolumeClaim " \
     "state.spec.volumeName=pv pv.kind=PersistentVolume "
 
 static const struct scene_case a_backup_brings_the_uuid_of_its_tpm_state[] = {
-    {"the VM was recreated", "", "uuid=old root"},
+    {"the VM was recreated", LOW_MEMORY, "uuid=old root"},
     {"it has that UUID", "db." UUID "=old", "kept uuid=old root"},
     {"the backup has none", IN_BACKUP "workload." UUID "=null", "uuid=" LEGACY_UUID " root"},
     {"the VM has none either", "db." UUID "=null " IN_BACKUP "workload." UUID "=null", "kept root"},
@@ -114,21 +126,43 @@ SCENE_TEST(a_backup_brings_the_uuid_of_its_tpm_state,
 
 static const struct scene_case a_snapshot_leaves_what_belongs_to_other_pvcs[] = {
     {"all PVCs are restored", HAS_STATE MIGRATED, "uuid=old root"},
-    {"the VM is created without a UUID", "db=null " IN_SNAPSHOT "workload." UUID "=null",
+    {"the VM is created without a UUID",
+     LOW_MEMORY "db=null " IN_SNAPSHOT "workload." UUID "=null",
      "uuid=" LEGACY_UUID " root"},
     {"its copy is", "db=null r.spec.target.name=twin " IN_SNAPSHOT "workload." UUID "=null",
      "twin-root"},
-    {"the present state stays", HAS_STATE PICK("root"), "uuid=new root"},
-    {"the VM has no state", PICK("root"), "uuid=old root"},
+    {"the present state stays", LOW_MEMORY HAS_STATE PICK("root"), "uuid=new root"},
+    {"the VM has no state", PICK("root") "other.kind=PersistentVolumeClaim", "uuid=old root"},
     {"the present disk stays",
-     MIGRATED PICK("state") IN_SNAPSHOT "workload.spec.dataVolumeTemplates=[{'metadata':{'name':'root'}}]",
-     "uuid=old mig dv=mig"},
+     LOW_MEMORY MIGRATED PICK("state") HAD_TEMPLATES(NAMED("root")), "uuid=old mig dv=mig"},
+    {"it has no dataVolumeTemplate",
+     MIGRATED PICK("state") HAD_TEMPLATES(NAMED("root")) "db.spec.dataVolumeTemplates=null",
+     "uuid=old mig"},
+    {"an unchanged disk keeps the snapshot's dataVolumeTemplate",
+     MIGRATED PICK("state") TWO_DISKS("mig", "logs") "db.spec.dataVolumeTemplates=null",
+     "uuid=old mig logs dv=logs"},
+    {"two disks have exchanged their PVCs", LOW_MEMORY PICK("state") TWO_DISKS("logs", "root"),
+     "uuid=old logs root dv=logs dv=root"},
+    {"a disk has the PVC that another one has left", PICK("state") TWO_DISKS("logs", "mig"),
+     "uuid=old logs mig dv=logs dv=mig"},
+    {"a disk has the PVC of a removed one",
+     PICK("state") TWO_DISKS("logs", "mig") "db." SPEC "volumes.1.name=c",
+     "uuid=old logs logs dv=logs"},
+    {"the snapshot has only PVCs",
+     PICK("state") "snapshot.spec.source.kind=PersistentVolumeClaim "
+     IN_SNAPSHOT "workload=null",
+     "kept uuid=new root"},
+    {"the snapshot has an update strategy",
+     IN_SNAPSHOT "workload.spec.updateVolumesStrategy=Migration",
+     "uuid=old Migration root"},
     {"the disk is selected", MIGRATED PICK("root"), "uuid=old root"},
     {"a migration was interrupted",
      INTERRUPTED IN_SNAPSHOT "workload.spec.updateVolumesStrategy=Migration", "uuid=old root"},
     {"that disk is left out", INTERRUPTED PICK("state"), "uuid=old src"},
     {"an undo reverts the UUID", IS_UNDO HAS_STATE IN_SNAPSHOT "volumes.0.claim.metadata=null",
      "uuid=old root"},
+    {"it returns to a PVC that the restore has not replaced",
+     IS_UNDO MIGRATED, "uuid=old root"},
     {"so does one of volumes", IS_UNDO "snapshot.spec.undo.operation=RestoreVolumes",
      "uuid=old root"},
     {"that of a move does not", IS_UNDO "snapshot.spec.undo.operation=Move", "kept uuid=new root"},
@@ -146,9 +180,16 @@ static const struct scene_case a_backup_brings_the_images_of_its_data[] = {
     {"the workload was upgraded", "", "root init=init:1 a/db:1 node2"},
     {"it was not", IMAGE("a/db:1"), "kept root a/db:1 node2"},
     {"it uses a mirror", IMAGE("b/db:1"), "kept root b/db:1 node2"},
+    {"it uses the default registry", IMAGE("db:1"), "kept root db:1 node2"},
     {"it has another container", IMAGE("x") "db." SPEC "containers.0.name=x", "kept root x node2"},
     {"PVCs are selected", PICK("root"), "kept root init=init:2 a/db:2 node2"},
     {"the backup is of another workload", IN_BACKUP "workload.metadata.name=web",
+     "kept root init=init:2 a/db:2 node2"},
+};
+
+static const struct scene_case a_snapshot_brings_images_only_with_its_definition[] = {
+    {"the workload was upgraded", "", "root init=init:1 a/db:1 node1"},
+    {"an undo of volumes", IS_UNDO "snapshot.spec.undo.operation=RestoreVolumes",
      "kept root init=init:2 a/db:2 node2"},
 };
 // clang-format on
@@ -156,6 +197,21 @@ static const struct scene_case a_backup_brings_the_images_of_its_data[] = {
 SCENE_TEST(a_backup_brings_the_images_of_its_data,
            BACKUP("Deployment") IMAGES("db.", "2") IMAGES(IN_BACKUP "workload.", "1"),
            choose_definition);
+
+static void adapt_present_workload(struct scene *s)
+{
+    const struct dc_wr_findings f = {.snapshot = scene_get(s, "snapshot"),
+                                     .workload = scene_get(s, "db")};
+    dc_autojson json_t *wanted = NULL;
+
+    SCENE_CALL(wanted = dc_wr_adapt_present_workload(NULL, scene_get(s, "r"), &f));
+    s->lacked_memory = !wanted;
+    describe_workload(s, wanted);
+}
+
+static const struct scene_case no_image_is_dropped_without_memory[] = {
+    {"a backup", LOW_MEMORY "r.spec.backup={}", "root init=init:1 a/db:1 node2"},
+};
 
 /* --- Writing it --- */
 
@@ -249,6 +305,7 @@ static void record_for_undo(struct scene *s)
 static const struct scene_case an_undo_records_what_ran[] = {
     {"the pods run an earlier revision", "", "v1"},
     {"they have been updated", WAS_V0 "db.status.updateRevision=one", "data v2"},
+    {"that revision is gone", "one=null", "data v2"},
     {"they are stopped", WAS_V0 "r.status.stopped=true pod=null", "v0"},
     {"a migration was interrupted", "pod=null db.kind=VirtualMachine " INTERRUPTED, "src v2"},
 };
@@ -288,3 +345,11 @@ static const struct scene_case a_restored_vm_accepts_another_instance_type[] = {
 };
 
 SCENE_TEST(a_restored_vm_accepts_another_instance_type, PINNED, unpin_revisions);
+
+SCENE_TEST(a_snapshot_brings_images_only_with_its_definition,
+           SNAPSHOT("Deployment") IMAGES("db.", "2") IMAGES(IN_SNAPSHOT "workload.", "1"),
+           choose_definition);
+
+SCENE_TEST(no_image_is_dropped_without_memory,
+           SNAPSHOT("Deployment") IMAGES("db.", "2") IMAGES(IN_SNAPSHOT "workload.", "1"),
+           adapt_present_workload);
