@@ -267,12 +267,13 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
                                   : dc_json_at(related->snapshot, "status.volumes");
     dc_autojson json_t *workload = dc_wr_copy_with_valid_claims(related->workload);
     /* The volumes of a backup go to the PVCs that have their roles. */
-    dc_autojson json_t *used = dc_json_at(restore, "spec.move") || (listing && workload)
-                                   ? dc_wr_list_target_claims(restore, workload, claims)
-                                   : NULL;
+    const bool needs_used = dc_json_at(restore, "spec.move") || (listing && workload);
+    dc_autojson json_t *used =
+        needs_used ? dc_wr_list_target_claims(restore, workload, claims) : NULL;
     size_t i;
 
     out->incomplete |= related->workload && !workload;
+    out->incomplete |= needs_used && !used && dc_json_str(restore, "spec.target.name");
     read_references(out, restore, related);
     read_network_objects(out, restore, related);
     json_array_foreach (claims, i, each)

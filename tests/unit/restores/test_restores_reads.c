@@ -321,8 +321,13 @@ static void list_reads(struct scene *s)
 #define REFERENCES                                                                             \
     NEW_RESTORE "snapshot.status.references=[{'kind':'Secret','name':'key'},{'kind':'Other','" \
                 "name':'x'},{'kind':'ServiceAccount','name':'account'}] "
-#define OF_PVCS    "r.spec.target={'kind':'PersistentVolumeClaim'} r.spec.stopWorkloads=true "
-#define NOT_COPIED VOLUME "volumeName=null copy=null "
+#define OF_PVCS     "r.spec.target={'kind':'PersistentVolumeClaim'} r.spec.stopWorkloads=true "
+#define NOT_COPIED  VOLUME "volumeName=null copy=null "
+#define OF_REVISION OWN_POD "pod#controller-revision-hash=a a.kind=ControllerRevision "
+/* The backup does not contain a PVC with the name `data`. */
+#define RENAMED_SINCE_BACKUP                                               \
+    NEW_RESTORE "r.spec.snapshotName=null r.spec.backup={} i.kind=Import " \
+                "i.metadata.name=restore-r i.status.backup.volumes=[{'claimName':'earlier'}] "
 
 static const struct scene_case every_object_that_matters_is_read[] = {
     {"a restore from a snapshot", "round=1",
@@ -371,6 +376,9 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"an existing revision is kept",
      LOW_MEMORY NOT_COPIED "r.status.revisions=[{'name':'a'}] a.kind=ControllerRevision",
      "a found=revision"},
+    {"the revision that the pods run", LOW_MEMORY NOT_COPIED RUNNING OF_REVISION,
+     "a found=revision"},
+    {"it is not read during the stop", NOT_COPIED OF_REVISION, ""},
     {"a new move finds the fence policy",
      MOVE NEW_RESTORE
      "fence.kind=ValidatingAdmissionPolicyBinding fence.metadata.name=" DC_WR_FENCE_POLICY,
@@ -383,7 +391,14 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "r.spec.snapshotName=null r.spec.backup={} i.kind=Import i.metadata.name=restore-r "
      "i.status.backup.volumes=[{'claimName':'data'}]",
      "old found=old"},
-    {"a new move reads the workload's PVs", MOVE NEW_RESTORE,
+    {"it also reads those of the workload's present PVCs", LOW_MEMORY RENAMED_SINCE_BACKUP,
+     "old found=old"},
+    {"a PVC as the target has no such PVCs",
+     RENAMED_SINCE_BACKUP "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'}", ""},
+    {"a new move of listed PVCs", MOVE NEW_RESTORE OF_PVCS "r.spec.claimNames=['data']",
+     "old " DC_WR_FENCE_POLICY " found=old"},
+    {"a new move that lists none", MOVE NEW_RESTORE OF_PVCS, DC_WR_FENCE_POLICY},
+    {"a new move reads the workload's PVs", LOW_MEMORY MOVE NEW_RESTORE,
      "old " DC_WR_FENCE_POLICY " found=old"},
     {"a copy needs the Services and NetworkPolicies", LOW_MEMORY NEW_RESTORE "db=null",
      "services networkpolicies found=services found=policies"},
