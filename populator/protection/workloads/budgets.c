@@ -33,10 +33,12 @@ static bool covers_pod(const json_t *budget, const json_t *pod)
 
 static int64_t count_missing_pods(const struct dc_stop *stop, const json_t *workload)
 {
-    int64_t n = dc_stop_is_foreign(workload) ? 0 : dc_workload_count_replicas(workload);
+    int64_t n = dc_workload_count_replicas(workload);
     const json_t *pod;
     size_t i;
 
+    if (dc_stop_is_foreign(workload))
+        return 0;
     json_array_foreach (stop->pods, i, pod)
         n -= dc_workload_pod_stops_with_workload(pod, workload) &&
              !dc_workload_pod_has_finished(pod);

@@ -28,9 +28,9 @@ enum dc_group_turn dc_group_get_turn(const json_t *status, const json_t *volume)
 {
     const int64_t group = dc_json_int(volume, "group"), current = dc_group_get_current(status);
 
-    if (group == current)
-        return DC_GROUP_CURRENT;
-    return group < current ? DC_GROUP_DONE : DC_GROUP_LATER;
+    if (group < current)
+        return DC_GROUP_DONE;
+    return group == current ? DC_GROUP_CURRENT : DC_GROUP_LATER;
 }
 
 bool dc_group_advance(json_t *status)
@@ -47,27 +47,31 @@ struct partition {
     size_t sets[DC_WORKLOAD_VOLUMES];
 };
 
+/* Returns the merged set. */
+static size_t merge_sets(struct partition *p, size_t one, size_t other)
+{
+    const size_t kept = DC_MIN(one, other), dropped = DC_MAX(one, other);
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (p->volumes, i, volume)
+        if (p->sets[i] == dropped)
+            p->sets[i] = kept;
+    return kept;
+}
+
 /* Puts the volumes with these PVC names into one set. */
 static void join_claims(struct partition *p, const json_t *names)
 {
-    const size_t n = json_array_size(p->volumes);
-    bool is_joined[DC_WORKLOAD_VOLUMES + 1] = {0};
-    size_t first = 0;
+    const json_t *volume;
+    size_t joined = 0, i;
 
-    for (size_t i = 0; i < n; i++) {
-        if (!dc_json_strings_contain(names,
-                                     dc_json_str(json_array_get(p->volumes, i), "claimName")))
+    json_array_foreach (p->volumes, i, volume) {
+        if (!dc_json_strings_contain(names, dc_json_str(volume, "claimName")))
             continue;
         if (p->sets[i] == 0)
             p->sets[i] = i + 1;
-        is_joined[p->sets[i]] = true;
-    }
-    for (size_t i = 0; i < n; i++) {
-        if (!is_joined[p->sets[i]])
-            continue;
-        if (first == 0)
-            first = p->sets[i];
-        p->sets[i] = first;
+        joined = joined ? merge_sets(p, joined, p->sets[i]) : p->sets[i];
     }
 }
 
@@ -140,8 +144,7 @@ bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods
         if (!join_replicas(&p, each))
             return false;
     }
-    if (!number_set(&p, 0, &next))
-        return false;
+    (void)number_set(&p, 0, &next); /* Group 0 is not written, so this cannot fail. */
     for (size_t set = json_array_size(p.volumes); set > 0; set--)
         if (!number_set(&p, set, &next))
             return false;

@@ -200,7 +200,8 @@ static void await_stable_pods(const struct dc_view *v, const json_t *operation,
                            dc_group_get_current(json_object_get(operation, "status")) > 0;
 
     if (m->stable_ms == 0)
-        m->stable_ms = v->wall_ms + DC_MAX(usual_ms, continues ? f->min_ready_s * 1000 : 0);
+        m->stable_ms =
+            v->wall_ms + (continues ? DC_MAX(usual_ms, f->min_ready_s * 1000) : usual_ms);
     if (v->wall_ms < m->stable_ms)
         dc_wake_in(out, (uint64_t)(m->stable_ms - v->wall_ms));
     else
