@@ -571,7 +571,7 @@ TEST(an_inactive_state_pvc_is_deleted_with_its_vm)
 static void describe_rolling_notice(struct scene *s)
 {
     const struct dc_wr_findings f = {.snapshot = json_object_get(s->objects, "snapshot")};
-    json_t *status = json_object_get(s->objects, "status");
+    dc_autojson json_t *status = json_deep_copy(json_object_get(s->objects, "status"));
     bool ok;
 
     SCENE_CALL(ok = dc_wr_add_rolling_notice(status, &f));

@@ -261,6 +261,23 @@ static const struct scene_case only_a_deleted_workload_is_not_started_again[] = 
 
 SCENE_TEST(only_a_deleted_workload_is_not_started_again, CHECKING STARTING, describe_step);
 
+static void describe_recorded_template(struct scene *s)
+{
+    static const char *const fields[] = {"workload.spec.template.spec.hostname", NULL};
+
+    describe_step(s);
+    scene_add_status_changes(s, "s", fields);
+}
+
+#define ROLLED_OUT                                                            \
+    "s.status.sourceUID=db s.status.workload.spec.template.spec.hostname=v1 " \
+    "db.spec.template.spec.hostname=v2 "
+
+static const struct scene_case only_the_first_stop_records_the_template_again[] = {
+    {"the first group", LOW_MEMORY, STOPS " workload.spec.template.spec.hostname=v2"},
+    {"the second group", "s.status.copy.group=1", STOPS},
+};
+
 static unsigned releases;
 
 static void reconcile_and_count(struct dc_view *v, const json_t *snapshot, void *state,
@@ -340,7 +357,8 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
      "copy.stopTime=" AT(30) " copy.message=stopping the workload"},
     {"a refusal", "write.replicasets=denied", "copy.endTime=" AT(30) " copy.message=denied"},
     {"waiting for a pod", STOPPING SCALED POD, "copy.message=waiting for pod pod to terminate"},
-    {"copying", STOPPING SCALED, "copy.startTime=" AT(30) " copy.message=copying the volumes"},
+    {"copying", LOW_MEMORY STOPPING SCALED,
+     "copy.startTime=" AT(30) " copy.message=copying the volumes"},
     {"still copying", COPYING, "copy.message=copying the volumes"},
     {"starting is denied", STARTING "write.deployments=denied",
      "retries copy.message=the workload cannot be started: denied"},
@@ -393,3 +411,6 @@ static const struct scene_case the_alert_uses_the_earliest_deadline[] = {
 };
 
 SCENE_TEST(the_alert_uses_the_earliest_deadline, CHECKING, find_restart_deadline);
+
+SCENE_TEST(only_the_first_stop_records_the_template_again, CHECKING TWO_GROUPS ROLLED_OUT,
+           describe_recorded_template);

@@ -150,6 +150,42 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
 
 SCENE_TEST(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot);
 
+static void list_second_round(struct scene *s)
+{
+    DC_AUTO(dc_ws_source_reads_done) struct dc_ws_source_reads reads = {0};
+    struct dc_ws_refusal refusal = {0};
+
+    dc_ws_read_source(s->view, scene_get(s, "s"), &reads, &s->out);
+    scene_answer_requests(s);
+    dc_outcome_done(&s->out);
+    SCENE_CALL(dc_ws_continue_reading(s->view, scene_get(s, "s"), &reads, &refusal, &s->out));
+    s->lacked_memory = s->out.incomplete || s->out.failure.kind == DC_NO_MEMORY;
+    scene_add_outcome(s);
+}
+
+// clang-format off
+#define OTHER_PVC "logs.kind=PersistentVolumeClaim logs.spec.volumeName=pv2 "
+#define USES_LOGS(key) POD(key) key ".spec.volumes.0.persistentVolumeClaim.claimName=logs "
+#define IN_DB(key) \
+    key "#pod-template-hash=h " \
+    key ".metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}] "
+#define LISTS "list:StatefulSet list:Deployment"
+// clang-format on
+
+static const struct scene_case the_second_round_reads_only_what_the_snapshot_needs[] = {
+    {"the PV of the workload's PVC", "", "get:pv"},
+    {"a replica still uses another PVC", LOW_MEMORY USES_LOGS("p") IN_DB("p"),
+     "get:pv get:pv2 get:db-h"},
+    {"an unrelated pod uses it", POD("p") IN_DB("p") USES_LOGS("q"), "get:pv get:db-h"},
+    {"a VM has no rollout", OF_VM USES_LOGS("p") "p@kubevirt.io/domain=db", "get:pv"},
+    {"a stop reads its PVC into the cache", STOP, "get:pv get:data " LISTS},
+    {"it reads each of its PVCs",
+     STOP "s.spec.source={'kind':'PersistentVolumeClaim','selector':{}}",
+     "get:pv get:pv2 get:data get:logs " LISTS},
+    {"an invalid PVC name is not requested",
+     STOP "db.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=a/b", LISTS},
+};
+
 static void describe_consistency(struct scene *s)
 {
     begin_snapshot(s);
@@ -172,6 +208,9 @@ static void describe_consistency(struct scene *s)
 static const struct scene_case the_status_reflects_pods_instances_and_group_classes[] = {
     {"no pod uses the PVC", OF_PVC, "data UntestedStorage OneVolume"},
     {"a pod uses the PVC", OF_PVC POD("p") "p.status.phase=Running",
+     "data UntestedStorage Online OneVolume"},
+    {"its annotation specifies no VM",
+     OF_PVC POD("p") "p.status.phase=Running p@kubevirt.io/domain=''",
      "data UntestedStorage Online OneVolume"},
     {"a VM is off", OF_VM, "data UntestedStorage Stopped OneVolume"},
     {"a VM runs", OF_VM INSTANCE, "data UntestedStorage NoGuestAgent OneVolume"},
@@ -392,3 +431,6 @@ static const struct scene_case stopping_operations_are_listed_by_kind[] = {
 
 SCENE_TEST(stopping_operations_are_listed_by_kind, "op.status.stopped=true ",
            count_stopping_operations);
+
+SCENE_TEST(the_second_round_reads_only_what_the_snapshot_needs, SOURCE OTHER_PVC,
+           list_second_round);

@@ -68,6 +68,9 @@ static void begin_snapshot(struct scene *s)
 static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
     {"no pod has been updated", LOW_MEMORY, "v2 data"},
     {"the pods differ", LOW_MEMORY SET_POD("b", "v1"), "v1 data mixed"},
+    {"the older pod is listed first", SET_POD("a", "v1") SET_POD("b", "v2"), "v1 data mixed"},
+    {"the revisions have the same age and number",
+     SET_POD("b", "v1") "v1.revision=2", "v2 data mixed"},
     {"they agree", SET_POD("b", "v2"), "v2 data"},
     {"a rollback has renumbered the older one",
      SET_POD("b", "v1") "v1.revision=4 v1.metadata.creationTimestamp=2026-01-01T00:00:00Z "
@@ -76,8 +79,13 @@ static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
     {"it belongs to another workload", SET_POD("b", "v1") "b.metadata.ownerReferences=[]", "v2 data"},
     {"its revision does", "v2.metadata.ownerReferences=[]", "v3 data"},
     {"its revision is gone", "v2=null", "v3 data"},
+    {"both revisions are gone", SET_POD("b", "v1") "v1=null v2=null", "v3 data"},
+    {"its revision has no template", "v2.data=null", "v3 data"},
+    {"an empty name is not requested",
+     SET_POD("a", "''") "read.controllerrevisions=timeout", "v3 data"},
     {"its revision times out", "read.controllerrevisions=timeout", "retries"},
     {"there are no pods", "a=null", "v3 data"},
+    {"there are none, and the status is stale", "a=null db.metadata.generation=2", "v3 data"},
     {"the pods are up to date", "db.status.updateRevision=v2", "v3 data"},
     {"that status is stale", "db.status.updateRevision=v2 db.metadata.generation=2", "v2 data"},
     {"the pods still use another PVC",
@@ -102,6 +110,8 @@ SCENE_TEST(a_statefulset_is_recorded_as_it_runs, SET, begin_snapshot);
 static const struct scene_case a_deployment_is_recorded_as_it_runs[] = {
     {"it was edited while paused", LOW_MEMORY, "v2 data"},
     {"it has a canary", DEPLOYED_POD("b", "v1"), "v1 data mixed"},
+    {"the numbers have one digit",
+     REPLICA_SET("v1", "8") REPLICA_SET("v2", "9") DEPLOYED_POD("b", "v1"), "v1 data mixed"},
     {"the ReplicaSets are denied", "read.replicasets=denied", "retries"},
 };
 

@@ -60,6 +60,11 @@ static const struct scene_case budgets_are_awaited_unless_they_never_allow_it[] 
      "db.spec.replicas=2 web.kind=StatefulSet web.spec.replicas=2 "
      "y.metadata.ownerReferences.0.uid=web op.status.copy.workloads.1.uid=web",
      "await:pdb"},
+    {"the first one does",
+     AT_LEAST("2") USED_UP TWO_STOP
+     "web.kind=StatefulSet web.spec.replicas=1 "
+     "y.metadata.ownerReferences.0.uid=web op.status.copy.workloads.1.uid=web",
+     "await:pdb"},
     {"an operator's pods", AT_LEAST("2") OPERATOR, ""},
     {"its primary has a budget of its own", AT_LEAST("1") USED_UP OPERATOR "y=null z=null",
      "delete"},

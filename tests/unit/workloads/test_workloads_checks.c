@@ -90,6 +90,9 @@ SCENE_TEST(other_pods_are_awaited_or_refused, BASE, check_stop);
 #define OUTDATED                                                   \
     "pod#controller-revision-hash=v1 db.status.updateRevision=v2 " \
     "db.spec.updateStrategy.type=OnDelete "
+#define SLOW_ROLLOUT                        \
+    OUTDATED "db.spec.updateStrategy=null " \
+             "pod.metadata.creationTimestamp=2026-01-01T00:00:00Z pod" UNREADY
 #define VM                                                     \
     "db.kind=VirtualMachine db.spec={'runStrategy':'Always'} " \
     "pod@kubevirt.io/domain=db " RECORD "kind=VirtualMachine "
@@ -102,6 +105,10 @@ static const struct scene_case removing_the_pods_must_do_no_harm[] = {
     {"it belongs to a later group",
      TWO_GROUPS REPLICA("z", "logs") "logs.kind=PersistentVolumeClaim logs" DELETING,
      TERMINATING},
+    {"only a Job uses that PVC",
+     TWO_GROUPS JOB "z.spec.volumes.1.persistentVolumeClaim.claimName=logs "
+                    "logs.kind=PersistentVolumeClaim logs" DELETING,
+     "wait"},
     {"its pod keeps running",
      REPLICA("z", "logs") "logs.kind=PersistentVolumeClaim logs" DELETING, "proceed"},
     {"its pod is terminating anyway", SIBLING "pod" DELETING, "proceed"},
@@ -135,6 +142,8 @@ static const struct scene_case removing_the_pods_must_do_no_harm[] = {
     {"only the previous group's were", BUDGET("0") "op.status.copy.deletesPods=true", "wait"},
     {"the pod would get another revision", OUTDATED, "refuse WouldChange"},
     {"the template changes under the fence", OUTDATED STOPPING, "refuse WouldChange"},
+    {"a rollout has had an unready pod for 119 seconds", SLOW_ROLLOUT "now=1767225719", "wait"},
+    {"it is stuck after two minutes", SLOW_ROLLOUT "now=1767225720", "refuse WouldChange"},
     {"a restore is the remedy", RESTORE OUTDATED, "proceed"},
     {"the previous group is not back yet",
      OUTDATED "op.status.conditions=[{'type':'WorkloadReady','status':'Unknown'}]", "wait"},

@@ -40,6 +40,10 @@ static void sync_once(struct scene *s, struct dc_fence *fence)
         add_request(s, &s->out.requests[i]);
     scene_add(s, s->out.wake_ms > 0, "wait%d", (int)s->out.wake_ms);
     scene_add(s, s->out.events, "event");
+    scene_add(
+        s, strstr(dc_json_text_or_empty(json_array_get(s->out.events, 0), "message"), "admits"),
+        "until-admitted");
+    assert_int_equal(s->out.step, s->out.n_requests > 0 ? DC_FENCE_STEP : 0);
     scene_add(s, strstr(fence->problem, "snapshot-fence is missing"), "no-snapshot-policy");
     scene_add(s, strstr(fence->problem, "move-fence is missing"), "no-move-policy");
     scene_add(s, strstr(fence->problem, error.msg), "error");
@@ -72,11 +76,15 @@ static const struct scene_case a_fence_counts_once_the_api_server_enforces_it[] 
     {"a snapshot", UP "then3=0", RAISED " | go"},
     {"it is copying", UP "op.status.copy.phase=Copying", RAISED},
     {"a move", UP FENCED_MOVE, RAISED},
+    {"a move has failed, but is still fenced", UP FENCED_MOVE "op.status.phase=Failed", RAISED},
     {"a deleted move has to finish its swap",
      UP FENCED_MOVE "op.status.replacing=true op" DELETING, RAISED},
     {"the next group", UP "then3=op.status.copy.group=1 then4=0",
      RAISED " | " LABELS " | probe1"},
     {"a label is removed", UP "then3=n.metadata.labels=null", RAISED " | " LABELS},
+    {"it is removed between two probes",
+     "then1=0 then2=n.metadata.labels=null then3='ms=200 n" LABEL "=op'",
+     LABELS " | probe0 | " LABELS " | probe0"},
     {"the operation's label is not cached", "op.metadata.labels=null then1=0",
      LABELS " | " LABELS},
     {"the namespace's label is another operation's", "write.namespaces=timeout then1=0",
@@ -104,6 +112,8 @@ static const struct scene_case pods_are_started_once_the_fence_is_down[] = {
      "op" DELETING "n.metadata.labels=null then1=0 then2=0", "probe0 | go | go"},
     {"the fence was confirmed before", UP "then3=op.status.copy.phase=Starting then4=0",
      RAISED " | probe0 | wait200"},
+    {"a long wait is reported", "op" DELETING "write.workloadsnapshots=denied then1=ms=2000",
+     "probe0 | wait200 event until-admitted"},
     {"that wait has an end too", "op" DELETING "write.workloadsnapshots=denied then1=ms=90000",
      "probe0 | go"},
 };

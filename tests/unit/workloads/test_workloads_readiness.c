@@ -76,8 +76,11 @@ static void follow_workload(struct scene *s)
     scene_add(s, !strstr(message, dc_json_text_or_empty(s->objects, "says")), "(%s)", message);
 }
 
-#define LACKS_ONE  "db.spec.replicas=2 " RECORD "readyReplicas=2 "
-#define SLOW       "db.spec.minReadySeconds=10 "
+#define LACKS_ONE "db.spec.replicas=2 " RECORD "readyReplicas=2 "
+#define SLOW      "db.spec.minReadySeconds=10 "
+#define SECOND_SET                                                                          \
+    "web.kind=StatefulSet web.spec.replicas=1 op.status.copy.workloads.1.kind=StatefulSet " \
+    "op.status.copy.workloads.1.name=web op.status.copy.workloads.1.uid=web "
 #define POLLS      "14000 ms"
 #define CRASH_LOOP "False CrashLoopBackOff event"
 
@@ -104,6 +107,7 @@ static const struct scene_case pods_must_stay_ready[] = {
     {"it is overdue", LACKS_ONE, "False NoPods event"},
     {"the first is still starting", LACKS_ONE "pod" UNREADY, POLLS},
     {"the next group waits for minReadySeconds", SLOW "op.status.copy.group=1", "10000 ms"},
+    {"the slowest workload counts", SLOW SECOND_SET "op.status.copy.group=1", "10000 ms"},
     {"the last one does not", SLOW "op.status.copy.group=1 op.status.phase=Succeeded",
      "5000 ms"},
     {"nor does a single group", SLOW, "5000 ms"},
@@ -143,6 +147,9 @@ static const struct scene_case only_a_lasting_problem_is_a_failure[] = {
      "pod.status.conditions=[{'reason':'Unschedulable','message':'memory'}] says=memory",
      "False Unschedulable event"},
     {"no pod is created", "pod=null says='StatefulSet db'", "False NoPods event"},
+    {"a second workload has no pod",
+     SECOND_SET "op.status.copy.workloads.1.readyReplicas=1 says='StatefulSet web'",
+     "False NoPods event"},
     {"no pod is created yet", "pod=null now=129", "13900 ms"},
     {"a starting workload does not hide it",
      CRASHES

@@ -117,6 +117,7 @@ static void apply_reader(struct scene *s)
 
 static const struct scene_case irrelevant_objects_are_not_kept[] = {
     {"an active ReplicaSet", DEPLOYMENT "item.spec.replicas=1", "kept"},
+    {"one without spec.replicas", DEPLOYMENT "item.spec={}", "kept"},
     {"a Deployment's history", DEPLOYMENT "item.spec.replicas=0", ""},
     {"one that is still marked",
      DEPLOYMENT "item.spec.replicas=0 item@" DC_ANNOTATION_STOPPED_BY "=op", "kept"},

@@ -37,6 +37,8 @@ static void check_replicas(struct scene *s)
 static const struct scene_case no_pod_gets_another_revision[] = {
     {"there is no rollout", "", "proceed"},
     {"a rollout is under way", ROLLOUT "db-2" UNREADY "says=rollout", "wait"},
+    {"its new container is starting",
+     ROLLOUT "db-2" UNREADY "db-2.status.containerStatuses=[{}]", "wait"},
     {"it has passed the pod", ROLLOUT "db-1" REVISION "v2", "proceed"},
     {"it is stuck on a crashing pod",
      ROLLOUT CRASHES("db-2") "says='v1, but would come back with v2'", CHANGES},
@@ -47,6 +49,8 @@ static const struct scene_case no_pod_gets_another_revision[] = {
     {"OnDelete", ON_DELETE, CHANGES},
     {"a partition protects the pod", PARTITION "2", "proceed"},
     {"it ends just before the pod", PARTITION "1", "wait"},
+    {"it protects an ordinal with two digits", PARALLEL PARTITION "11 db-1.metadata.name=db-10",
+     "proceed"},
     {"it counts from the first ordinal", PARTITION "1 db.spec.ordinals.start=1", "proceed"},
     {"it would revert the pod", PARTITION "2 db-1" REVISION "v2", CHANGES},
     {"the status is outdated", "db.metadata.generation=3 says='process a change'", "wait"},

@@ -82,6 +82,11 @@ static const struct scene_case one_pod_of_each_template_is_tried[] = {
                 "pod.spec.volumes.0.name=token pod.spec.volumes.1.name=v " SPEC
                 ".volumes=[{'name':'v'},{'name':'tmp'}]",
      "pod<db v=PVC tmp"},
+    {"it is followed by many volumes",
+     LOW_MEMORY
+     "db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] pod.spec.volumes.1.name=v " SPEC
+     ".volumes=[{},{},{},{},{},{},{},{'name':'ninth'}]",
+     "pod<db v=PVC ninth"},
     {"Secrets and ConfigMaps", LOW_MEMORY NEEDS, "Secret/key ConfigMap/conf pod<db a b"},
     {"no pod is Ready anyway", NEEDS "pod" UNREADY, "pod<db a b"},
     {"the kubelet starts a pod without these",
@@ -135,6 +140,7 @@ static const struct scene_case only_a_lasting_rejection_is_a_refusal[] = {
     {"a policy uses similar words", DENIED("policy, used: a=1, limited: a=1"), REJECTED},
     {"the usage is not given", DENIED("exceeded quota, limited: a=1"), REJECTED},
     {"the limit is not given", DENIED("exceeded quota, used: a=1"), REJECTED},
+    {"the limit is malformed", QUOTA("pods=1", "pods=x"), REJECTED},
     {"the lists are malformed", QUOTA("a", "b"), "proceed"},
 };
 

@@ -71,6 +71,8 @@ static const struct scene_case state_that_only_the_vmi_has_is_kept[] = {
     {"the spec has another PVC", TEMPLATE "volumes=[" DISK("root", "new") "]", REFUSED},
     {"a DataVolume", TEMPLATE "volumes=[{'name':'root','dataVolume':{'name':'data'}}]",
      "proceed"},
+    {"a volume has no PVC in the VMI", "vmi.spec.volumes=[{'name':'root','containerDisk':{}}]",
+     "proceed"},
     {"a finished memory dump", "vmi.spec.volumes=[{'memoryDump':{'claimName':'x'}}]",
      "proceed"},
     {"Manual", "vm.spec.runStrategy=Manual", "refuse InUse"},
