@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* controller/main.c - main() of decant-controller, with the table of its controllers. */
 #include "base/program/startup.h"
+#include "base/system/required_memory.h"
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "controller/unserved_objects.h"
@@ -54,6 +55,7 @@ int main(int argc, char **argv)
     };
 
     (void)dc_disable_core_dumps();
+    dc_json_require_memory(1);
     claims.shared_caches = &cache.shared;
     return dc_run_controllers("populates PVCs from Imports, Clones and Uploads", controllers,
                               argc, argv);
