@@ -214,14 +214,19 @@ static void crashing_predecessor(void)
 
 static const char *captured[REPLICAS];
 
+static void record_captured_rows(void)
+{
+    for (int i = 0; i < REPLICAS; i++)
+        captured[i] = world.replicas[i].at_stop;
+}
+
 static const char *take_snapshot(void)
 {
     create_set("");
     start(WHOLE);
     sim_allow_faults(false);
     expect_success("210");
-    for (int i = 0; i < REPLICAS; i++)
-        captured[i] = world.replicas[i].at_stop;
+    record_captured_rows();
     return sim_name(world.object);
 }
 
@@ -263,6 +268,22 @@ static void crash_two_replicas(void)
     create_budget("maxUnavailable: 1");
 }
 
+/* The older version must not open the canary's data. */
+static void undo_in_a_partitioned_rollout(void)
+{
+    create_set("updateStrategy: {rollingUpdate: {partition: 2}}");
+    change_template(get_set());
+    sim_settle();
+    start(WHOLE);
+    expect_success("012");
+    record_captured_rows();
+    restore(sim_name(world.object));
+    assert_string_equal(list_versions(), "111");
+    record_captured_rows();
+    restore(dc_json_str(sim_latest(world.object), "status.undo.snapshotName"));
+    assert_string_equal(list_versions(), "112");
+}
+
 static void restore_crashing_replicas(void)
 {
     const char *snapshot = take_snapshot();
@@ -287,6 +308,7 @@ const struct story check_stories[] = {
     STORY(terminating_pvc, BOTH_PLANS, 1),
     STORY(terminating_pvc_that_is_not_chosen, BOTH_PLANS, 1),
     STORY(partitioned_rollout, BOTH_PLANS, 1),
+    STORY(undo_in_a_partitioned_rollout, TOGETHER, 6),
     STORY(pending_rollout_on_delete, BOTH_PLANS, 1),
     STORY(stuck_rollout, BOTH_PLANS | SNAPSHOT, 1),
     STORY(rollout_in_progress, BOTH_PLANS, 1),

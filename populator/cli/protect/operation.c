@@ -22,6 +22,7 @@
 #include "schedules/snapshot_losses.h"
 #include "workloads/groups.h"
 #include "workloads/readiness.h"
+#include "workloads/stop.h"
 #include "workloads/workload.h"
 
 #define NAME_TRIES 9
@@ -49,8 +50,8 @@ void cli_warn_once(const struct cli_session *s, const json_t *operation, const c
     *printed = true;
 }
 
-void cli_announce_group(const struct cli_session *s, const json_t *operation,
-                        int64_t *announced)
+static void announce_group(const struct cli_session *s, const json_t *operation,
+                           int64_t *announced)
 {
     const json_t *status = json_object_get(operation, "status"), *volume;
     const int64_t number = dc_group_get_current(status) + 1, count = dc_group_count(status);
@@ -66,6 +67,18 @@ void cli_announce_group(const struct cli_session *s, const json_t *operation,
                               dc_json_text_or_empty(volume, "claimName"));
     cli_notify(s, "group %lld of %lld: PVC %s", (long long)number, (long long)count,
                names.data ? names.data : "");
+}
+
+void cli_announce_stop(const struct cli_session *s, const json_t *operation,
+                       struct cli_stop_notices *printed)
+{
+    announce_group(s, operation, &printed->groups);
+    if (printed->budget ||
+        !dc_json_bool(dc_stop_get_section(json_object_get(operation, "status")), "deletesPods"))
+        return;
+    cli_notify(
+        s, "a PodDisruptionBudget can never allow this eviction, so --stop deletes the pods");
+    printed->budget = true;
 }
 
 static int print_object(const struct cli_operation *p, const json_t *object,
@@ -262,7 +275,7 @@ static void announce_changes(struct cli_operation *p, const json_t *object)
         cli_print_restore_changes(&p->session, object);
         p->has_printed_changes = true;
     }
-    cli_announce_group(&p->session, object, &p->announced_groups);
+    cli_announce_stop(&p->session, object, &p->notices);
     cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
 }
 

@@ -4,6 +4,12 @@
 #include "cli/common/cluster_session.h"
 #include "cli/common/wait.h"
 
+/* What cli_announce_stop() has printed. */
+struct cli_stop_notices {
+    int64_t groups;
+    bool budget;
+};
+
 /* The object that the command creates, and the type of the condition that signals success. */
 struct cli_operation {
     struct cli_session session;
@@ -17,8 +23,7 @@ struct cli_operation {
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
     bool is_move;
-    /* See cli_announce_group(). */
-    int64_t announced_groups;
+    struct cli_stop_notices notices;
 };
 
 /*
@@ -31,11 +36,11 @@ void cli_warn_once(const struct cli_session *s, const json_t *operation, const c
                    bool *printed);
 
 /*
- * If a move or snapshot takes several groups of PVCs in turn, print the one that it is at,
- * unless that is among the *announced ones.
+ * Print which group of PVCs a move or snapshot is at, if it has several, and whether it
+ * overrides a PodDisruptionBudget.
  */
-void cli_announce_group(const struct cli_session *s, const json_t *operation,
-                        int64_t *announced);
+void cli_announce_stop(const struct cli_session *s, const json_t *operation,
+                       struct cli_stop_notices *printed);
 
 /* An earlier controller records no losses, and a later one may know more than this program. */
 unsigned cli_get_snapshot_losses(const json_t *snapshot);

@@ -53,6 +53,11 @@ void dc_wr_write_definition(struct dc_outcome *out, struct dc_kube_ref target,
 bool dc_wr_tracks_running_template(const json_t *restore);
 /* Sets status.pause and status.runningTemplate. */
 bool dc_wr_record_definition_state(json_t *status, const struct dc_wr_observation *s);
+/* Whether the restore overwrites a pod template that some pods did not run. */
+bool dc_wr_replaces_staged_template(const json_t *restore);
+bool dc_wr_has_partition(const json_t *workload);
+/* Adds the newer template of a partitioned rollout to the status of the undo snapshot. */
+bool dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s);
 /* Builds the manifest of the existing target for the undo snapshot. */
 json_t *dc_wr_record_previous_workload(const struct dc_wr_observation *s);
 

@@ -537,6 +537,11 @@ static bool add_workload(json_t *status, const json_t *restore, const struct nam
         return false;
     if (f->workload && json_object_get(status, "operation"))
         return add_present_workload(status, restore, n, f);
+    json_t *canary = dc_json_at(f->snapshot, "status.canaryTemplate");
+
+    if (canary && dc_wr_has_partition(f->workload) &&
+        json_object_set(status, "canaryTemplate", canary) != 0)
+        return false;
     return dc_json_put(status, "workload",
                        make_workload(dc_json_at(f->snapshot, "status.workload"), n)) &&
            (strcmp(n->from, n->to) != 0 ||

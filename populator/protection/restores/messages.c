@@ -122,6 +122,11 @@ void dc_wr_report_success(const struct dc_wr_observed *o, struct dc_wr_plan *p)
                                                     : "the workload is restored");
     if (o->warning)
         dc_wr_report(p, NULL, ", but %s", o->warning);
+    if (o->drops_staged_template)
+        dc_wr_report(
+            p, NULL,
+            ". Its pod template had a change that was not rolled out, and that an undo "
+            "does not bring back; apply it again when you want it");
     if (o->not_preserved)
         dc_wr_report(p, NULL, ". Check the files, because %s", o->not_preserved);
     report_unrestored_pvcs(o, p);

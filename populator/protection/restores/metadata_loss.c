@@ -69,8 +69,8 @@ static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_ob
         return;
     (void)dc_wr_refuse(
         &s->observed.objection, DC_LOSS_REFUSED,
-        "PVC %.63s was not moved, because a pod has to copy its files, and would "
-        "lose any trusted.* extended attributes. Mainly the layers of container "
+        "the move would lose metadata: a pod has to copy the files of PVC %.63s, "
+        "and cannot see any trusted.* extended attributes. Mainly the layers of container "
         "images have those" DC_ACCEPT_ADVICE "%s",
         dc_name(x->claim),
         dc_wr_format_move_command(s->restore, DC_LOSS_METADATA, &command) &&

@@ -102,15 +102,14 @@ static bool refuse_unused_claim(struct dc_wr_observation *s, const json_t *used)
  */
 static bool check_roles(struct dc_wr_observation *s)
 {
-    const json_t *volume;
+    const json_t *matched = dc_json_at(s->restore, "status.workload"), *volume;
     size_t i;
 
     if (!s->workload || !dc_json_at(s->restore, "spec.backup"))
         return true;
     dc_autojson json_t *present = dc_wr_copy_with_valid_claims(s->workload);
 
-    json_array_foreach (dc_json_at(s->restore, "status.workload.spec.template.spec.volumes"), i,
-                        volume) {
+    json_array_foreach (dc_json_at(matched, "spec.template.spec.volumes"), i, volume) {
         const char *was = dc_workload_get_claim_name(volume);
         const char *is = dc_workload_get_claim_name(dc_wr_find_same_role(present, volume));
 

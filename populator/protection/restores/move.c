@@ -10,6 +10,7 @@
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/node_selection.h"
 #include "workloads/placement.h"
+#include "workloads/replica_checks.h"
 #include "workloads/run_state.h"
 
 struct move_preparation {
@@ -65,6 +66,8 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
         !dc_stop_add_foreign_workloads(status, workloads))
         return false;
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, ret);
+    /* Without a time, a pod that is merely slow does not count as failing yet. */
+    dc_check_replicas(&stop, 0, ret);
     return true;
 }
 

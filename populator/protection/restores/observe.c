@@ -97,6 +97,7 @@ static void observe_workload(struct dc_wr_observation *s)
         .pods = s->related->pods,
         .restores_template = !dc_json_at(s->restore, "status.operation") &&
                              (o->workload == DC_WR_DIFFERENT ||
+                              dc_json_at(s->restore, "status.canaryTemplate") ||
                               !dc_workload_runs_its_template(s->workload, s->related->pods)),
         .stays_down = strcmp(o->reason, DC_WR_VOLUME_LOST) == 0};
     o->state = dc_stop_observe(&s->stop);
@@ -259,6 +260,8 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
     observe_pods(ret, states);
     list_missing_objects(ret);
     list_unrestored_pvcs(ret);
+    ret->observed.drops_staged_template =
+        dc_wr_replaces_staged_template(restore) && !dc_wr_has_partition(related->workload);
     ret->observed.warning = dc_json_str(restore, "status.warning");
     dc_wr_observe_undo(ret);
 }

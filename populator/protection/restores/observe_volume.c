@@ -246,7 +246,7 @@ static const char *get_wait_message(const struct dc_wr_observation *s, const jso
         dc_json_text_or_empty(find_populated_condition(population), "message");
 
     if (copy && !message[0])
-        return "waiting for its temporary PVC restore-*";
+        return "waiting for its temporary PVC";
     if (dc_json_text_is(population, "status.phase", "Filling") &&
         !dc_json_text_is(population, "status.lastError", message))
         return "";

@@ -223,6 +223,8 @@ struct dc_wr_observed {
     struct {
         bool other_state, unowned_state, lacks_data_volume;
     } vm;
+    /* The target had a pod template that its pods did not run. */
+    bool drops_staged_template;
     const char *warning;       /* status.warning, or NULL. */
     const char *not_preserved; /* status.notPreserved, or NULL. */
     /* Missing objects that the workload needs, as in "Secret a, ConfigMap b". */

@@ -85,9 +85,10 @@ static bool add_existing_pvc(json_t *status, const char *name, const struct dc_w
 {
     const json_t *claim = find_named(f->claims, name), *volume = dc_wr_find_volume_of(f, name);
 
-    if (!claim || dc_json_is_deleting(claim))
-        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s %s", name,
-                            claim ? "is being deleted" : "does not exist");
+    if (!claim)
+        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s does not exist", name);
+    if (dc_json_is_deleting(claim))
+        return dc_wr_refuse(r, "ClaimNotFound", DC_TERMINATING_PVC_TEXT, name);
     return dc_json_append(status, "volumes",
                           json_pack("{ss so}", "claimName", name, "claim",
                                     dc_wr_record_claim_with_content(claim, volume)));

@@ -214,7 +214,8 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
         if (is_changed_by_restore(s, claim) && !dc_wr_is_rolling_back(&s->observed) &&
             !dc_json_append(status, "volumes", record_volume(s, claim)))
             return NULL;
-    if (s->workload && !dc_json_put(status, "workload", dc_wr_record_previous_workload(s)))
+    if (s->workload && !(dc_json_put(status, "workload", dc_wr_record_previous_workload(s)) &&
+                         dc_wr_record_canary(status, s)))
         return NULL;
     return dc_workload_add_revisions(status, s->workload, s->related->revisions)
                ? dc_steal(status)

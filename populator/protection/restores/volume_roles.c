@@ -33,7 +33,7 @@ struct matching {
 
 static const char *get_stored_name(const json_t *pair)
 {
-    return dc_json_text_or_empty(pair, "stored.claimName");
+    return dc_json_text_or_empty(json_object_get(pair, "stored"), "claimName");
 }
 
 /*

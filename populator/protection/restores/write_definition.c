@@ -5,6 +5,10 @@
  *
  * Kubernetes creates no ReplicaSet for a paused Deployment. So that is resumed while it has no
  * replicas, and paused again once it has the ReplicaSet. status.pause records the next step.
+ *
+ * The undo of a StatefulSet with a partitioned rollout writes two templates: first that of the
+ * pods behind the partition, and then status.canaryTemplate together with the replicas, because
+ * Kubernetes considers the rollout of zero replicas complete.
  */
 #include "restores/definition.h"
 
@@ -22,6 +26,17 @@ bool dc_wr_keeps_definition(const json_t *restore)
     return dc_json_at(restore, "status.operation") && dc_json_at(restore, "status.targetUID");
 }
 
+static bool has_template(const json_t *workload, const json_t *template)
+{
+    return json_equal(dc_json_at(workload, "spec.template"), template);
+}
+
+static bool has_canary(const struct dc_wr_observation *s)
+{
+    return s->observed.replacing && dc_json_int(s->workload, "spec.replicas") > 0 &&
+           has_template(s->workload, dc_json_at(s->restore, "status.canaryTemplate"));
+}
+
 /* Once the definition has been written, differences come from admission webhooks. */
 static bool is_written(const struct dc_wr_observation *s)
 {
@@ -32,8 +47,7 @@ static bool is_written(const struct dc_wr_observation *s)
         return true;
     if (dc_workload_is_vm(wanted))
         return dc_wr_vm_has_spec(s->workload, wanted);
-    return json_equal(dc_json_at(s->workload, "spec.template"),
-                      dc_json_at(wanted, "spec.template"));
+    return has_template(s->workload, dc_json_at(wanted, "spec.template")) || has_canary(s);
 }
 
 /* --- Waiting for Kubernetes --- */
@@ -55,12 +69,23 @@ static bool has_replica_set(const json_t *deployment)
                 0);
 }
 
+bool dc_wr_has_partition(const json_t *workload)
+{
+    return dc_json_int(workload, "spec.updateStrategy.rollingUpdate.partition") > 0;
+}
+
 /* Pods behind a partition get status.currentRevision, which changes only without such pods. */
 static bool awaits_current_revision(const struct dc_wr_observation *s)
 {
     return s->observed.replacing && dc_json_int(s->workload, "spec.replicas") == 0 &&
-           dc_json_int(s->workload, "spec.updateStrategy.rollingUpdate.partition") > 0 &&
-           !is_observed(s->workload);
+           dc_wr_has_partition(s->workload) && !is_observed(s->workload);
+}
+
+static bool lacks_canary(const struct dc_wr_observation *s)
+{
+    return s->observed.replacing && dc_json_at(s->restore, "status.canaryTemplate") &&
+           dc_json_int(s->restore, "status.replicas") > 0 &&
+           dc_json_int(s->workload, "spec.replicas") == 0;
 }
 
 /* Returns the value for status.pause, or "". */
@@ -78,12 +103,20 @@ bool dc_wr_has_definition(const struct dc_wr_observation *s)
 {
     const char *step = find_pause_step(s);
 
-    return is_written(s) && !awaits_current_revision(s) &&
+    return is_written(s) && !awaits_current_revision(s) && !lacks_canary(s) &&
            (!step[0] ||
             (strcmp(step, REINSTATE) == 0 && dc_json_bool(s->workload, "spec.paused")));
 }
 
 /* --- Requests --- */
+
+static void add_canary(struct dc_kube_patch *p, const struct dc_wr_observation *s)
+{
+    dc_kube_patch_replace(p, json_deep_copy(dc_json_at(s->restore, "status.canaryTemplate")),
+                          "spec", "template");
+    dc_kube_patch_add(p, json_integer(dc_json_int(s->restore, "status.replicas")), "spec",
+                      "replicas");
+}
 
 static json_t *build_patch(const struct dc_wr_observation *s, const char *step)
 {
@@ -98,6 +131,8 @@ static json_t *build_patch(const struct dc_wr_observation *s, const char *step)
     if (!is_written(s))
         dc_kube_patch_replace(&p, json_deep_copy(dc_json_at(wanted, "spec.template")), "spec",
                               "template");
+    else if (lacks_canary(s))
+        add_canary(&p, s);
     if (step[0])
         dc_kube_patch_add(&p, json_boolean(strcmp(step, REINSTATE) == 0), "spec", "paused");
     (void)dc_kube_patch_take(&p, &body, &ignored);
@@ -110,7 +145,8 @@ void dc_wr_write_definition(struct dc_outcome *out, struct dc_kube_ref target,
     const char *step = find_pause_step(s);
     const bool is_paused = dc_json_bool(s->workload, "spec.paused");
 
-    if (!is_written(s) || is_paused != (strcmp(step, REINSTATE) == 0))
+    if (!is_written(s) || is_paused != (strcmp(step, REINSTATE) == 0) ||
+        (lacks_canary(s) && !awaits_current_revision(s)))
         dc_add_request(out,
                        &(struct dc_kube_request){.verb = DC_KUBE_JSON_PATCH, .ref = target},
                        build_patch(s, step));
@@ -153,6 +189,18 @@ bool dc_wr_record_definition_state(json_t *status, const struct dc_wr_observatio
     return record_running_template(status, s) &&
            (!step[0] || dc_wr_keeps_definition(s->restore) ||
             dc_json_put(status, "pause", json_string(step)));
+}
+
+bool dc_wr_replaces_staged_template(const json_t *restore)
+{
+    return dc_json_at(restore, "status.runningTemplate") && !dc_wr_keeps_definition(restore);
+}
+
+bool dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s)
+{
+    return !dc_wr_replaces_staged_template(s->restore) || !dc_wr_has_partition(s->workload) ||
+           json_object_set(undo_status, "canaryTemplate",
+                           dc_json_at(s->workload, "spec.template")) == 0;
 }
 
 json_t *dc_wr_record_previous_workload(const struct dc_wr_observation *s)

@@ -166,9 +166,7 @@ static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refu
                            "PVC %s does not exist; create it, then create the snapshot again",
                            name);
     if (dc_json_is_deleting(claim))
-        return set_refusal(r, "ClaimNotReady",
-                           "PVC %s is being deleted; create the snapshot again when it is gone",
-                           name);
+        return set_refusal(r, "ClaimNotReady", DC_TERMINATING_PVC_TEXT, name);
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
         return set_refusal(
             r, "ClaimNotReady",

@@ -527,7 +527,7 @@ static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct sna
     if (schedule && json_object_set(out->status, "schedule", schedule) != 0)
         dc_set_status(out, NULL);
     set_ready(v, snapshot, refusal.reason ? refusal.reason : "InProgress",
-              refusal.reason ? refusal.message : "the volume snapshots are being taken", out);
+              refusal.reason ? refusal.message : "the volumes are being captured", out);
 }
 
 /*

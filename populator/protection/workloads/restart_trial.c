@@ -209,10 +209,9 @@ static void judge_response(const struct dc_answer *a, struct dc_restart_trial *t
     const char *message = dc_json_text_or_empty(a->body, "message");
 
     if (a->answer == DC_KUBE_NOT_FOUND)
-        (void)snprintf(
-            trial->refusal, sizeof trial->refusal,
-            "the pods could not start again, because %.400s. Create that object first",
-            message);
+        (void)snprintf(trial->refusal, sizeof trial->refusal,
+                       "the pods would not come back, because %.400s. Create that object first",
+                       message);
     else if (a->answer == DC_KUBE_INVALID ||
              (a->answer == DC_KUBE_DENIED && !is_quota_merely_full(message)))
         (void)snprintf(trial->refusal, sizeof trial->refusal,

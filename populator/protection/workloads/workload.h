@@ -9,6 +9,10 @@
 #include "kube/resource.h"
 #include "kube/vm_state.h"
 
+#define DC_TERMINATING_PVC_TEXT                                                             \
+    "PVC %s is being deleted, and its data goes with the last pod that uses it. Copy what " \
+    "you need out of that pod first"
+
 /* The most volumes per snapshot, so that its status fits in one API object. */
 #define DC_WORKLOAD_VOLUMES 256
 

@@ -121,6 +121,7 @@ static struct dc_wr_observed make_facts(const char *facts)
                      : IS("unowned-revision") ? DC_WR_REVISIONS_UNOWNED
                                               : DC_WR_REVISIONS_DONE,
         .vm = {IS("old-state"), IS("unowned-state"), IS("no-dv")},
+        .drops_staged_template = IS("staged"),
         .warning = IS("warning") ? "warning" : NULL,
         .missing = TEXT("secret"),
         .not_restored = TEXT("extra"),
@@ -386,6 +387,7 @@ TEST(success_needs_every_volume_and_the_workload)
         {"dd", "replacing stopped", "Complete SUCCEEDS", "^the workload is restored"},
         {"d", "replacing pvcs", "Complete SUCCEEDS", "^the volumes are restored"},
         {"d", "replacing deleting denied ran", "Complete SUCCEEDS", "restored"},
+        {"d", "replacing staged", "Complete SUCCEEDS", "when you want it"},
         {"d", "replacing warning", "Complete SUCCEEDS", "but warning"},
         {"d", "replacing extra", "Complete SUCCEEDS", "unchanged: extra"},
         {"d", "replacing secret", "Complete SUCCEEDS", "secret; create them"},

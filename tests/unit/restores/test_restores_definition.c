@@ -222,6 +222,7 @@ static void add_operations(struct scene *s, const json_t *patch)
 
     json_array_foreach (patch, i, op) {
         scene_add(s, dc_json_text_is(op, "path", "/spec/template"), "template");
+        scene_add(s, dc_json_text_is(op, "path", "/spec/replicas"), "replicas");
         scene_add(s, dc_json_text_is(op, "path", "/spec/paused"),
                   dc_json_bool(op, "value") ? "pause" : "resume");
     }
@@ -252,6 +253,7 @@ static void write_definition(struct scene *s)
 #define OBSERVED    "db.status.observedGeneration=3 "
 #define LIFTED      WRITTEN "r.status.pause=Lift "
 #define RECREATES   LIFTED OBSERVED "db.spec.strategy.type=Recreate "
+#define CANARY      "r.status.canaryTemplate={'a':1} "
 #define PARTITIONED WRITTEN "db.spec.updateStrategy.rollingUpdate.partition=2 "
 
 static const struct scene_case pods_start_only_from_the_restored_template[] = {
@@ -272,6 +274,11 @@ static const struct scene_case pods_start_only_from_the_restored_template[] = {
     {"the user has resumed it in time", LIFTED "r.status.replacing=null", ""},
     {"a partition would get the old revision", PARTITIONED, "wait"},
     {"Kubernetes has seen the template", PARTITIONED OBSERVED, "start"},
+    {"a canary follows the older template", CANARY, "template"},
+    {"it waits until that is current", PARTITIONED CANARY, "wait"},
+    {"it comes with the replicas", PARTITIONED OBSERVED CANARY, "template replicas"},
+    {"it is written", CANARY "db.spec.template={'a':1} db.spec.replicas=9", ""},
+    {"the workload did not run", PARTITIONED OBSERVED CANARY "r.status.replicas=0", ""},
 };
 
 SCENE_TEST(pods_start_only_from_the_restored_template, RESTORE REPLACED, write_definition);

@@ -434,6 +434,7 @@ static void describe_workload(struct scene *s)
     scene_add(s, o->state.deletes_claims_again, "again");
     scene_add(s, o->blocking_pod[0], "waits-for=%s", o->blocking_pod);
     scene_add(s, o->warning, "warning");
+    scene_add(s, o->drops_staged_template, "staged");
     scene_add(s, o->unrelated_pod[0], "unrelated");
 }
 
@@ -472,6 +473,12 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
      "foreign"},
     {"we cannot have created it yet", RECREATED BY_US, "foreign"},
     {"an older release recorded no UID", OLD_RELEASE, "different"},
+    {"the pods ran an earlier template", "r.status.runningTemplate={}", "different staged"},
+    {"that template stays", "r.status.runningTemplate={} r.status.operation=RestoreVolumes",
+     "restored"},
+    {"an undo brings it back",
+     "r.status.runningTemplate={} db.spec.updateStrategy.rollingUpdate.partition=1",
+     "different"},
     {"the status has a warning", "r.status.warning=text", "different warning"},
     {"we have not stopped it", "r.status.stopped=false", "different no-restart"},
     {"a volume is lost", "r.status.conditions=[{'type':'Complete','reason':'VolumeLost'}]",

@@ -230,6 +230,10 @@ TEST(a_move_is_checked_before_anything_stops)
         {"a deleted PVC", "data" DELETING, "ClaimNotFound"},
         {"a PVC of another workload", "r.spec.claimNames=['copy']", "ClaimNotFound"},
         {"an unrelated pod", POD, "SourceInUse"},
+        {"its pod would get another revision",
+         OWN_POD "db.spec.replicas=1 db.spec.updateStrategy.type=OnDelete "
+                 "db.status.updateRevision=v2 pod#controller-revision-hash=v1",
+         "WouldChange"},
         {"the pod's node is down", OWN_POD "b" DOWN, "NodeNotReady"},
         {"the volume's node is down", ON("old", "b") "b" DOWN, "NodeNotReady"},
         {"a running workload that may not be stopped",

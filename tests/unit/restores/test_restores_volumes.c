@@ -199,7 +199,7 @@ TEST(a_copy_must_come_from_the_snapshot)
         {"a backup's structured error",
          BACKUP REASON "NoUsableBackup p.status.error.message=full", "fails: full"},
         {"an earlier PVC's Population", PENDING "p.status.phase=Failed copy.metadata.uid=later",
-         "waiting for its temporary PVC restore-*"},
+         "waiting for its temporary PVC"},
         {"populating", PENDING "p.status.phase=Filling", ""},
         {"populating with an error", PENDING "p.status.phase=Filling p.status.lastError=why",
          "why"},

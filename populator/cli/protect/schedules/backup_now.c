@@ -242,7 +242,7 @@ struct request {
     char snapshot[DC_SCHEDULED_NAME_SIZE];
     size_t n_exports; /* How many VolumeExports are known to store the schedule. */
     bool has_printed_warning;
-    int64_t announced_groups;
+    struct cli_stop_notices notices;
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -497,7 +497,7 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
-    cli_announce_group(&r->session, snapshot, &r->announced_groups);
+    cli_announce_stop(&r->session, snapshot, &r->notices);
     cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
     if (*ret == CLI_WAITS) {

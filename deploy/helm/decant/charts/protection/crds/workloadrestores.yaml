@@ -288,6 +288,10 @@ spec:
                   description: >-
                     Set if the target is a paused Deployment, which is resumed until it has a ReplicaSet for the restored
                     template. The value is the latest step.
+                canaryTemplate:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: The template that an undo gives to the pods from the StatefulSet's partition on.
                 runningTemplate:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true

@@ -570,6 +570,10 @@ spec:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   description: Manifest of the workload at the time of the snapshot, with the pod template that its pods ran.
+                canaryTemplate:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: In an undo snapshot, the newer pod template of a StatefulSet with a partitioned rollout.
                 conditions:
                   type: array
                   maxItems: 16
