@@ -4,7 +4,7 @@
  * reader_pod.sh. It connects to `server` with the certificates in `tls`, and expects `name`.
  *
  *   copy, push, serve   start a transfer, and print how it ends or that it is served
- *   wait, cancel        do the same for one that was started, as with `detach=1`
+ *   cancel              cancel one that was started with `detach=1`
  *   download            write a served file to standard output
  *   health, list, read  make one call, and print its error's name or OK
  *
@@ -97,29 +97,34 @@ static TYPE(RemoteSource) * describe_reader(void)
     return &remote;
 }
 
-/* Waits until the transfer has ended or, if `until_served`, has a digest. */
-static void report(bool until_served)
+static _Noreturn void report_failure(const TYPE(FillError) * error)
+{
+    (void)printf("%s problem=%s remedy=%s status=%u %s\n", error->reason, error->problem,
+                 error->remedy, error->http_status, error->message);
+    finish(1);
+}
+
+static _Noreturn void report_success(const char *digest, uint64_t stored, uint64_t resumed,
+                                     const TYPE(VolumeContent) * content)
+{
+    (void)printf("OK digest=%s stored=%llu resumed=%llu left_out=%s\n", digest,
+                 (unsigned long long)stored, (unsigned long long)resumed,
+                 content ? content->left_out : "");
+    finish(0);
+}
+
+static void await_copy(void)
 {
     TYPE(ListFillsRequest) req = CONSTANT(LIST_FILLS_REQUEST__INIT);
 
     while (!get_number("detach", "0")) {
         TYPE(ListFillsResponse) *list = call(FILLS, "ListFills", &req.base);
         const TYPE(FillStatus) *s = list->fills[0];
-        const bool is_served = until_served && s->export && s->export->digest[0];
 
-        if (s->phase == CONSTANT(FILL_PHASE__FAILED)) {
-            (void)printf("%s problem=%s remedy=%s status=%u %s\n", s->error->reason,
-                         s->error->problem, s->error->remedy, s->error->http_status,
-                         s->error->message);
-            finish(1);
-        }
-        if (is_served || s->phase == CONSTANT(FILL_PHASE__SUCCEEDED)) {
-            (void)printf(
-                "OK digest=%s stored=%llu resumed=%llu left_out=%s\n",
-                is_served ? s->export->digest : s->digest, (unsigned long long)s->durable_bytes,
-                (unsigned long long)s->resumed_bytes, s->content ? s->content->left_out : "");
-            return;
-        }
+        if (s->phase == CONSTANT(FILL_PHASE__FAILED))
+            report_failure(s->error);
+        if (s->phase == CONSTANT(FILL_PHASE__SUCCEEDED))
+            report_success(s->digest, s->durable_bytes, s->resumed_bytes, s->content);
         protobuf_c_message_free_unpacked(&list->base, NULL);
         (void)poll(NULL, 0, 20);
     }
@@ -155,6 +160,7 @@ static void start_copy(void)
         req.volume = req.lend ? NULL : &target;
     }
     (void)call(FILLS, "StartFill", &req.base);
+    await_copy();
 }
 
 static void start_export(TYPE(StartExportRequest) req)
@@ -167,7 +173,18 @@ static void start_export(TYPE(StartExportRequest) req)
     volume.mode = get_mode("source");
     req.remote = describe_reader();
     req.volume = req.remote ? NULL : &volume;
-    (void)call(FILLS, "StartExport", &req.base);
+    /* The same request returns the present status. */
+    do {
+        TYPE(ExportStatus) *s = call(FILLS, "StartExport", &req.base);
+
+        if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_FAILED))
+            report_failure(s->error);
+        if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SUCCEEDED) ||
+            (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SERVING) && s->digest[0]))
+            report_success(s->digest, s->stored_bytes, s->resumed_bytes, s->content);
+        protobuf_c_message_free_unpacked(&s->base, NULL);
+        (void)poll(NULL, 0, 20);
+    } while (!get_number("detach", "0"));
 }
 
 static void start_push(void)
@@ -289,10 +306,9 @@ int main(int argc, char **argv)
         start_push();
     else if (strcmp(command, "serve") == 0)
         start_serving();
-    else if (strcmp(command, "wait") != 0) {
-        strcmp(command, "download") == 0 ? download() : call_once(command);
-        finish(0);
-    }
-    report(strcmp(command, "serve") == 0);
+    else if (strcmp(command, "download") == 0)
+        download();
+    else
+        call_once(command);
     finish(0);
 }
