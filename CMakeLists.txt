@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 
 # The public header defines the version, so that it can be included without a build.
 file(STRINGS include/decant/decant.h version REGEX "^#define DC_VERSION_(MAJOR|MINOR|PATCH) ")
@@ -14,7 +14,7 @@ include(CMakeDependentOption)
 include(GNUInstallDirs)
 include(tests/lint/targets.cmake)
 
-set(CMAKE_C_STANDARD 17)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

@@ -19,7 +19,6 @@ RATE, DELAY = float(sys.argv[3]) * 1e6, float(sys.argv[4]) / 1000
 # Timers are late by some milliseconds, which is made up for.
 SLACK = 0.01
 PIECE = min(max(int(RATE * SLACK), 16384), 1 << 20)
-splice = vars(os)["splice"]  # the type stubs of Debian 12's mypy lack it
 
 
 def carry(source: socket.socket, target: socket.socket, delay: float) -> None:
@@ -27,14 +26,14 @@ def carry(source: socket.socket, target: socket.socket, delay: float) -> None:
     fcntl.fcntl(pipe_in, fcntl.F_SETPIPE_SZ, 1 << 20)
     due = 0.0
     with contextlib.suppress(OSError):
-        while count := splice(source.fileno(), pipe_in, PIECE):
+        while count := os.splice(source.fileno(), pipe_in, PIECE):
             now = time.monotonic()
             if now > due + SLACK:  # the line was idle
                 due = now + delay
             due += count / RATE
             time.sleep(max(due - now, 0))
             while count:
-                count -= splice(pipe_out, target.fileno(), count)
+                count -= os.splice(pipe_out, target.fileno(), count)
     with contextlib.suppress(OSError):
         target.shutdown(socket.SHUT_RDWR)
     os.close(pipe_out)

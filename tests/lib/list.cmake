@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # cmake [-D DECANT_SANITIZE=thread] -P tests/lib/list.cmake prints "LABEL NAME" for each label of each test. It
 # reads the tests' CMake files without configuring a build, by replacing the commands for targets with empty ones.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 cmake_path(SET PROJECT_SOURCE_DIR NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../..)
 set(CMAKE_CURRENT_SOURCE_DIR ${PROJECT_SOURCE_DIR})
 set(CMAKE_BINARY_DIR ${PROJECT_SOURCE_DIR}/build)

@@ -89,13 +89,16 @@ stop_jobs()
     done
 }
 
-# skip_python_wrapper: puts the real python3 on PATH. Through a wrapper such as pyenv's, it takes five times as
-# long to start.
-skip_python_wrapper()
+# prepare_python: puts the real python3 on PATH, because it takes five times as long to start through a wrapper such
+# as pyenv's. Debian's modules serve only Debian's own Python, so any other gets those of tests/requirements.txt.
+prepare_python()
 {
-    local real
+    local real modules
     real=$(python3 -c 'import sys; print(sys.executable)')
     [[ $real -ef $(command -v python3) || $real == "$UNPACKED"/* ]] || PATH=${real%/*}:$PATH
+    [[ $real != @(/usr/bin|"$UNPACKED")/* ]] || return 0
+    modules=$("$REPO/tests/python-tools" "$REPO/tests/requirements.txt")
+    export PYTHONPATH=$modules${PYTHONPATH:+:$PYTHONPATH}
 }
 
 # use_compiler_cache: for builds that are configured from here on. Paths in it are relative, so that it serves every checkout.

@@ -10,7 +10,7 @@ done
 
 # A header belongs to no target, so use the include directories of all targets.
 includes=$(compile_flags | grep -oE '(-I|-isystem )\S+' | sort -u | tr '\n' ' ')
-flags="-std=gnu17 -D_GNU_SOURCE -Wall -Wextra -Wstrict-prototypes -Werror $includes"
+flags="-std=gnu2x -D_GNU_SOURCE -Wall -Wextra -Wstrict-prototypes -Werror $includes"
 
 # Prints the headers that no .c file includes first.
 list_uncovered_headers()

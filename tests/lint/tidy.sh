@@ -10,7 +10,8 @@ need_tool clang-tidy clang-tidy
 options=(--extra-arg=-Xclang --extra-arg=-analyzer-config --extra-arg=-Xclang --extra-arg=max-nodes=30000)
 [[ ${ANALYZER:-} != no ]] || options=('--checks=-clang-analyzer-*')
 
-tidy() { clang-tidy -p "$BUILD" --quiet "$@" 2>/dev/null | filter_diagnostics; }
+# clang 14 knows C23 only by its draft name.
+tidy() { clang-tidy -p "$BUILD" --quiet --extra-arg=-std=gnu2x "$@" 2>/dev/null | filter_diagnostics; }
 export -f tidy
 # shellcheck disable=SC2016 # for the inner shell
 compile_flags | once "${options[*]} $(make_cache_key clang-tidy .clang-tidy)" bash -o pipefail -c 'tidy "$@"' tidy "${options[@]}"

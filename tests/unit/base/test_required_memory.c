@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_required_memory.c - a JSON object is complete, or its program ends. */
-#include "lib/test.h"
-
-
 #include "base/system/required_memory.h"
 #include "lib/fault.h"
+#include "lib/test.h"
+
+#include <jansson.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 enum { COMPLETE, INCOMPLETE, NO_MEMORY };
 

@@ -71,10 +71,10 @@ static void add_frame_without_size(void)
 
 static void add_skippable_frame(void)
 {
-    static const char frame[12] = "\x50\x2a\x4d\x18\4\0\0\0skip";
+    static const char frame[] = "\x50\x2a\x4d\x18\4\0\0\0skip";
 
-    memcpy(packed + packed_len, frame, sizeof frame);
-    packed_len += sizeof frame;
+    memcpy(packed + packed_len, frame, sizeof frame - 1);
+    packed_len += sizeof frame - 1;
     record_frame_end();
 }
 
