@@ -10,7 +10,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/system/small_file.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
@@ -54,14 +53,16 @@ static const struct dc_metric start = {
 
 /* --- /proc/self --- */
 
-/* Returns the contents, which the caller frees, or NULL. */
-static char *read_proc_file(const char *path)
+static bool read_file(const char *path, char *ret, size_t size)
 {
-    struct dc_err ignored = {0};
-    char *text = NULL;
+    FILE *f = fopen(path, "re");
 
-    (void)dc_small_file_read(path, 4096, &text, NULL, &ignored);
-    return text;
+    if (!f)
+        return false;
+    size_t n = fread(ret, 1, size - 1, f);
+    (void)fclose(f); /* Errors do not matter for a read-only file. */
+    ret[n] = '\0';
+    return n > 0;
 }
 
 /* Skips `n` space-separated fields and parses the next as a number. */
@@ -81,9 +82,10 @@ static bool parse_nth_field(const char *s, unsigned n, uint64_t *ret)
 static void update_memory(const struct dc_process_metrics *p)
 {
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), size, resident;
-    dc_autofree char *text = read_proc_file("/proc/self/statm");
+    char text[256];
 
-    if (!text || !parse_nth_field(text, 0, &size) || !parse_nth_field(text, 1, &resident))
+    if (!read_file("/proc/self/statm", text, sizeof text) || !parse_nth_field(text, 0, &size) ||
+        !parse_nth_field(text, 1, &resident))
         return;
     dc_series_set(dc_series_of(p->virtual_memory), size * page);
     dc_series_set(dc_series_of(p->memory), resident * page);
@@ -112,9 +114,9 @@ static void update_fds(const struct dc_process_metrics *p)
  */
 static bool read_stat(uint64_t *ret_threads, uint64_t *ret_start)
 {
-    dc_autofree char *text = read_proc_file("/proc/self/stat");
+    char text[1024];
 
-    if (!text)
+    if (!read_file("/proc/self/stat", text, sizeof text))
         return false;
     const char *rest = strrchr(text, ')');
     return rest && parse_nth_field(rest + 1, 20 - 3, ret_threads) &&

@@ -551,6 +551,7 @@ TEST(a_silent_watch_catches_up)
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(2);
+    (void)kube_reaches(&fx, &never, 1, 5); /* The list must be older than a millisecond. */
     const uint64_t since_ms = dc_clock_ms();
 
     for (int tries = 0; !dc_kube_watch_catch_up(s.watch, since_ms); tries++) {

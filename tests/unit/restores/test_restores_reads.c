@@ -453,6 +453,8 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
     {"it differs from the snapshot", "db.spec.replicas=2", "different runs=2"},
     {"it matches the snapshot", SAME_TEMPLATE "db.spec.replicas=1", "restored runs=1"},
     {"another template needs scaling", "showScaling=true", "different scales"},
+    {"so does a canary", "showScaling=true db.spec.template={} r.status.canaryTemplate={}",
+     "restored scales"},
     {"the same template does not", "showScaling=true " SAME_TEMPLATE, "restored"},
     {"unless a pod runs another revision", "showScaling=true " SAME_TEMPLATE OTHER_REVISION,
      "restored scales waits-for=pod"},

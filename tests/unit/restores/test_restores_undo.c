@@ -164,13 +164,17 @@ static void describe_source(struct scene *s)
         scene_add(s, dc_json_bool(name, "readyToUse"), "%s:%s", dc_json_str(name, "claimName"),
                   dc_json_text_or_empty(name, "volumeName"));
     scene_add(s, json_object_get(status, "workload"), "definition");
+    scene_add(s, json_object_get(status, "canaryTemplate"), "canary");
     assert_true(dc_json_bool(status, "readyToUse"));
 }
+
+#define CANARY "r.status.runningTemplate={} db.spec.updateStrategy.rollingUpdate.partition=1 "
 
 TEST(the_snapshot_includes_every_changed_pvc)
 {
     static const struct scene_case rows[] = {
         {"an unrelated PVC is left out", OTHER_PVC, "StatefulSet ttl=9 data:old definition"},
+        {"a partitioned rollout", CANARY, "StatefulSet ttl=9 data:old definition canary"},
         {"no workload", "db=null", "PersistentVolumeClaim data ttl=9 data:old"},
         {"an unbound PVC", "data.spec=null", "StatefulSet ttl=9 definition"},
         {"a VM's state", VM_STATE, "StatefulSet ttl=9 data:old b: definition"},
@@ -210,6 +214,8 @@ static void build_without_memory(struct scene *s)
                                 !dc_json_at(status, "workload") == !seen.workload));
         assert_true(!status || json_array_size(json_object_get(status, "volumes")) ==
                                    seen.observed.n_volumes);
+        assert_true(!status || !dc_json_at(status, "canaryTemplate") ==
+                                   !dc_json_at(seen.restore, "status.runningTemplate"));
         assert_true(!undo || seen.workload ||
                     dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
     }
@@ -221,7 +227,8 @@ TEST(a_failed_allocation_omits_no_pvc)
     scene_check(RESTORE UNDO,
                 (struct scene_case[]){{"only a PVC", "db=null", ""},
                                       {"two groups", SECOND_GROUP "db=null", ""},
+                                      {"a partitioned rollout", CANARY "db.apiVersion=v1", ""},
                                       {"a workload with an instance type",
                                        "db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
-                3, build_without_memory);
+                4, build_without_memory);
 }

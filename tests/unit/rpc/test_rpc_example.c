@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* example: begin */
 #include "lib/test.h"
+
+/* example: begin */
 #include "proto/csi.pb-c.h"
 #include "rpc/rpc.h"
 
