@@ -4,7 +4,7 @@ import itertools
 import pathlib
 from typing import Any, Iterator, NamedTuple
 
-import yaml  # type: ignore[import]
+import yaml
 
 DEPLOY = pathlib.Path(__file__).resolve().parent.parent
 FEATURE = "populator.cdi.kubevirt.io/feature"

@@ -12,7 +12,7 @@ static inline int dc_check_struct_size(const char *name, size_t given, size_t ex
     if (given == expected)
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the program's struct %s has %zu bytes, but %zu in libdecant %s: rebuild "
-                   "the program for this version",
-                   name, given, expected, DECANT_VERSION);
+                   "the program's struct %s has %zu bytes, but %zu in this libdecant: rebuild "
+                   "the program for its version",
+                   name, given, expected);
 }

@@ -122,6 +122,7 @@ static void start_with(struct seen *s, const struct t_reply *script, size_t n,
     struct dc_err err = {0};
 
     *s = (struct seen){0};
+    later_ns = 0;
     kube_begin(&fx, script, n);
     assert_int_equal(dc_kube_watch_start(fx.kube, spec, &events, &s->watch, &err), 0);
     assert_int_equal(s->troubles + s->synced, 0);
@@ -551,7 +552,6 @@ TEST(a_silent_watch_catches_up)
 
     start(&s, script, DC_LEN(script), 0);
     until_requests(2);
-    (void)kube_reaches(&fx, &never, 1, 5); /* The list must be older than a millisecond. */
     const uint64_t since_ms = dc_clock_ms();
 
     for (int tries = 0; !dc_kube_watch_catch_up(s.watch, since_ms); tries++) {
