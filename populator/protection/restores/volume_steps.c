@@ -71,6 +71,14 @@ static enum dc_wr_step finish_claim(const struct dc_wr_volume *v)
     return v->volume.settled ? DC_WR_DONE : DC_WR_RESET_POLICY;
 }
 
+/* The copies of later groups are created only while no pod is kept away. */
+static enum dc_wr_step prepare_later_group(const struct dc_wr_observed *o,
+                                           const struct dc_wr_volume *v)
+{
+    return o->fenced || o->replacing || (v->copy.exists && !v->copy.lacks_source) ? DC_WR_DONE
+                                                                                  : DC_WR_COPY;
+}
+
 enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
 {
     const struct dc_wr_volume *v = &o->volumes[i];
@@ -83,9 +91,7 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
     if (dc_wr_is_rolling_back(o))
         return choose_rollback_step(v);
     if (v->turn == DC_GROUP_LATER)
-        return o->fenced || o->replacing || (v->copy.exists && !v->copy.lacks_source)
-                   ? DC_WR_DONE
-                   : DC_WR_COPY;
+        return prepare_later_group(o, v);
     /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
     if (o->replacing && (dc_wr_is_volume_lost(v) || (intact && dc_wr_find_lost_volume(o))))
         return v->claim.deleting && v->claim.endangers_data ? DC_WR_KEEP_FOR_UNDO : DC_WR_DONE;

@@ -97,7 +97,7 @@ static bool join_replicas(struct partition *p, const json_t *workload)
 
     for (int64_t i = 0; i < n; i++) {
         json_t *spec = json_pack("{si s{sI} sO* sO*}", "replicas", 1, "ordinals", "start",
-                                 (json_int_t)(start + i), "template",
+                                 (json_int_t)start + i, "template",
                                  dc_json_at(workload, "spec.template"), "volumeClaimTemplates",
                                  dc_json_at(workload, "spec.volumeClaimTemplates"));
         dc_autojson json_t *replica =

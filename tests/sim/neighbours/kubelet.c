@@ -28,7 +28,7 @@ static bool is_delayed(const json_t *pod, json_t *ends, uint64_t delay_ms)
     if (delay_ms == 0 || !dc_json_text_is(pod, "metadata.namespace", world.slow_ns))
         return false;
     if (!json_object_get(ends, sim_uid(pod))) {
-        sim_put(ends, sim_uid(pod), json_integer((json_int_t)(sim_now() + delay_ms)));
+        sim_put(ends, sim_uid(pod), json_integer((json_int_t)sim_now() + (json_int_t)delay_ms));
         sim_wake(&sim_kubelet, delay_ms);
     }
     return sim_now() < (uint64_t)dc_json_int(ends, sim_uid(pod));

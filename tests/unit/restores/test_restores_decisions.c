@@ -130,11 +130,12 @@ static struct dc_wr_observed make_facts(const char *facts)
                   .needs_start = IS("ran"),
                   .deletes_claims = IS("scale-deletes"),
                   .deletes_claims_again = IS("scale-deletes-again")},
-        .checks = {IS("refused")  ? DC_STOP_REFUSE
-                   : IS("waits")  ? DC_STOP_WAIT
-                   : IS("queued") ? DC_STOP_QUEUE
-                                  : DC_STOP_PROCEED,
-                   "Checked", "cause"},
+        .checks = {.result = IS("refused")  ? DC_STOP_REFUSE
+                             : IS("waits")  ? DC_STOP_WAIT
+                             : IS("queued") ? DC_STOP_QUEUE
+                                            : DC_STOP_PROCEED,
+                   .reason = "Checked",
+                   .message = "cause"},
         .objection = {.reason = IS("objection") ? "MixedAges" : NULL, .message = "cause"},
         .limit_problem = {IS("over-limit") ? 'x' : '\0'},
         .may_stop = !IS("may-not-stop"),
