@@ -70,12 +70,16 @@ list_needed()
         sed -nE "s|.*\(NEEDED\).*\[(.*)\]|$SYSROOT/usr/lib/$TRIPLET/\1|p; s|.*interpreter: (.*)\]|$SYSROOT\1|p" | sort -u
 }
 
+# A compiler outside /usr can put its own libstdc++ first. That has no package for the SBOM, and an image would not
+# find it.
+run_ldd() { LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$@"; }
+
 # The files that the dynamic linker loads for the programs. ldd knows only this machine's.
 libraries_of()
 {
     local found=() before=-1
     if [[ -z $SYSROOT ]]; then
-        ldd "$@" | sed -nE 's/^\t(.* => )?(\/[^ ]+) \(0x.*/\2/p' | sort -u
+        run_ldd "$@" | sed -nE 's/^\t(.* => )?(\/[^ ]+) \(0x.*/\2/p' | sort -u
         return
     fi
     while ((${#found[@]} > before)); do
@@ -91,7 +95,7 @@ is_static() { [[ -z $(list_needed "$1") ]]; }
 check_libraries()
 {
     local missing
-    missing=$([[ $SYSROOT ]] || is_static "$1" || ldd "$1" | sed -n 's/ => not found//p')
+    missing=$([[ $SYSROOT ]] || is_static "$1" || run_ldd "$1" | sed -n 's/ => not found//p')
     [[ -z $missing ]] || fail "$1 needs libraries that are not here: $missing"
 }
 

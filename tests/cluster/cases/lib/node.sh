@@ -41,7 +41,8 @@ load_earlier_images()
 {
     local archives=${2:-$1/build/archives}
     if [[ ! -d $archives ]]; then
-        "$1/deploy/image/build" --bin "$1/build/bin" "$archives.$$" decant-{controller,node,csi,gateway} >/dev/null
+        # Up to 0.6.0, the script took the libstdc++ of a compiler outside /usr.
+        LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu "$1/deploy/image/build" --bin "$1/build/bin" "$archives.$$" decant-{controller,node,csi,gateway} >/dev/null
         mv -T "$archives.$$" "$archives" || rm -r "$archives.$$" # A case on another cluster was quicker.
     fi
     cluster load "$archives"/decant-{controller,node,csi,gateway}.tar
