@@ -126,7 +126,7 @@ SHARED_OPTION(
     "continues in the cluster. Default: no limit.",
     .max = YEAR_S);
 SHARED_OPTION(cli_option_watch_anyway, watch, FLAG, "watch", NULL,
-              "Has no effect: this command waits unless you specify --no-wait.", .letter = 'w');
+              "Wait for the result, which is the default.", .letter = 'w');
 SHARED_OPTION(cli_option_no_wait, no_wait, FLAG, "no-wait", NULL,
               "Exit as soon as the operation has started.");
 OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server",

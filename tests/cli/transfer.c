@@ -4,7 +4,7 @@
  * reader_pod.sh. It connects to `server` with the certificates in `tls`, and expects `name`.
  *
  *   copy, push, serve   start a transfer, and print how it ends or that it is served
- *   cancel              cancel one that was started with `detach=1`
+ *   wait, cancel        do the same for one that was started, as with `detach=1`
  *   download            write a served file to standard output
  *   health, list, read  make one call, and print its error's name or OK
  *
@@ -113,7 +113,8 @@ static _Noreturn void report_success(const char *digest, uint64_t stored, uint64
     finish(0);
 }
 
-static void await_copy(void)
+/* ListFills reports only the phase and the error of an export. */
+static void await_end(void)
 {
     TYPE(ListFillsRequest) req = CONSTANT(LIST_FILLS_REQUEST__INIT);
 
@@ -160,7 +161,7 @@ static void start_copy(void)
         req.volume = req.lend ? NULL : &target;
     }
     (void)call(FILLS, "StartFill", &req.base);
-    await_copy();
+    await_end();
 }
 
 static void start_export(TYPE(StartExportRequest) req)
@@ -306,6 +307,8 @@ int main(int argc, char **argv)
         start_push();
     else if (strcmp(command, "serve") == 0)
         start_serving();
+    else if (strcmp(command, "wait") == 0)
+        await_end();
     else if (strcmp(command, "download") == 0)
         download();
     else
