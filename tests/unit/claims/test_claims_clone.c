@@ -204,7 +204,7 @@ TEST(a_shared_snapshot_lists_the_pvcs_that_use_it)
 TEST(the_pvc_that_a_copy_reads_is_recognised_as_ours)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
-                                       NULL,     "node-1", false,       true,  7};
+                                       NULL,     "node-1", NULL,        true,  7};
     struct dc_err err = {0};
     json_t *claim = NULL;
     const char *uid;
