@@ -508,7 +508,8 @@ static void push_within_share(bool in_process)
     const uint64_t begin_ms = dc_clock_ms();
     free_export(await_export(&f, &r, PHASE(PUSHING)));
     for (int polls = 0; polls<100; polls += t_server_requests(store)> 0) {
-        const uint64_t answers_read = DC_MAX(t_server_requests(store), (size_t)1) - 1;
+        /* The first answer can arrive in one piece, for which the next one has to wait. */
+        const uint64_t answers_read = DC_MAX(t_server_requests(store), (size_t)2) - 2;
 
         assert_true(answers_read * ANSWER / 2 <= (dc_clock_ms() - begin_ms) * SHARE / 1000);
         (void)poll(NULL, 0, 2);
