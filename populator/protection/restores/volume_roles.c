@@ -113,24 +113,12 @@ json_t *dc_wr_match_roles(const json_t *restore, const json_t *volumes, const js
 
 /* --- Selected PVCs of a snapshot --- */
 
-static void remove_data_volume_template(json_t *vm, const char *name)
-{
-    json_t *spec = json_object_get(vm, "spec");
-    json_t *templates = json_object_get(spec, "dataVolumeTemplates");
-
-    for (size_t i = json_array_size(templates); i-- > 0;)
-        if (dc_json_text_is(json_array_get(templates, i), "metadata.name", name))
-            (void)json_array_remove(templates, i);
-    if (json_array_size(templates) == 0)
-        (void)json_object_del(spec, "dataVolumeTemplates"); /* May be absent. */
-}
-
 static bool copy_data_volume_template(json_t *wanted, const json_t *workload, const char *name)
 {
     const json_t *present =
         dc_json_find(dc_json_at(workload, "spec.dataVolumeTemplates"), "metadata.name", name);
 
-    remove_data_volume_template(wanted, name);
+    dc_vm_remove_data_volume_template(wanted, name);
     return !present || dc_json_append(json_object_get(wanted, "spec"), "dataVolumeTemplates",
                                       json_deep_copy(present));
 }
@@ -164,7 +152,7 @@ bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *
      */
     json_array_foreach (volumes, i, volume)
         if (find_replacement(volume, status, workload))
-            remove_data_volume_template(wanted, dc_workload_get_claim_name(volume));
+            dc_vm_remove_data_volume_template(wanted, dc_workload_get_claim_name(volume));
     json_array_foreach (volumes, i, volume) {
         const json_t *present = find_replacement(volume, status, workload);
 

@@ -79,9 +79,9 @@ static bool is_migrating_volumes(const json_t *vm, const json_t *instance)
            json_array_size(dc_json_at(instance, "status.migratedVolumes")) > 0;
 }
 
-/* KubeVirt rejects a DataVolume template that no volume uses. */
-static void remove_data_volume_template(json_t *spec, const char *name)
+void dc_vm_remove_data_volume_template(json_t *vm, const char *name)
 {
+    json_t *spec = json_object_get(vm, "spec");
     json_t *templates = json_object_get(spec, "dataVolumeTemplates");
     const json_t *template;
     size_t i;
@@ -104,7 +104,7 @@ static bool revert_volume(json_t *vm, const json_t *migration)
     const bool is_hotplugged = dc_json_bool(volume, "dataVolume.hotpluggable") ||
                                dc_json_bool(volume, "persistentVolumeClaim.hotpluggable");
 
-    remove_data_volume_template(json_object_get(vm, "spec"), destination);
+    dc_vm_remove_data_volume_template(vm, destination);
     (void)json_object_del(volume, "dataVolume"); /* May be absent. */
     return dc_json_put(volume, "persistentVolumeClaim",
                        json_pack("{ss sO*}", "claimName", source, "hotpluggable",

@@ -33,6 +33,9 @@ void dc_vm_apply_instance(json_t *vm, const json_t *objects);
 /* Whether the pod is a finished launcher pod from which its VM has migrated, or failed to. */
 bool dc_vm_pod_is_superseded(const json_t *pod, const json_t *pods);
 
+/* KubeVirt rejects a dataVolumeTemplate that no volume uses. */
+void dc_vm_remove_data_volume_template(json_t *vm, const char *name);
+
 /* Whether KubeVirt refuses to start the VM, because a volume migration was interrupted. */
 bool dc_vm_needs_recovery(const json_t *vm);
 
