@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "base/program/opts.h"
 #include "base/program/startup.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/driver.h"
@@ -264,6 +265,7 @@ int main(int argc, char **argv)
         .opts = opts};
 
     (void)dc_disable_core_dumps();
+    dc_require_memory(1);
     dc_opts_append(opts, DC_LEN(opts), options, &s);
     opts[0].required = !s.endpoint; /* --endpoint, unless $CSI_ENDPOINT is set. */
     enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);

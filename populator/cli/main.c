@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/program/startup.h"
+#include "base/system/required_memory.h"
 #include "cli/commands.h"
 #include "cli/features.h"
 #include "cli/protect/backups/options.h"
@@ -187,6 +188,7 @@ int main(int argc, char **argv)
 
     (void)dc_disable_core_dumps();
     dc_sandboxed_main(argc, argv, cli_sandbox_tasks);
+    dc_require_memory(COPY_EXIT_INTERNAL);
     reserve_standard_streams();
     dc_disable_openssl_atexit();
     dc_sink_silence_fallback();

@@ -55,7 +55,7 @@ int main(int argc, char **argv)
     };
 
     (void)dc_disable_core_dumps();
-    dc_json_require_memory(1);
+    dc_require_memory(1);
     claims.shared_caches = &cache.shared;
     return dc_run_controllers("populates PVCs from Imports, Clones and Uploads", controllers,
                               argc, argv);

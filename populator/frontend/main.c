@@ -11,6 +11,7 @@
 #include "base/program/built_features.h"
 #include "base/program/opts.h"
 #include "base/program/startup.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 #include "frontend/server.h"
 #include "rpc/rpc.h"
@@ -121,6 +122,7 @@ int main(int argc, char **argv)
     sigset_t signals;
 
     (void)dc_disable_core_dumps();
+    dc_require_memory(1);
     switch (parse_options(&s, argc, argv)) {
     case DC_OPTS_EXIT_OK:
         return 0;

@@ -16,6 +16,7 @@
 
 #include "base/program/opts.h"
 #include "base/program/startup.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "decant/log.h"
 #include "velero/service.h"
@@ -198,6 +199,7 @@ int main(int argc, char **argv)
         .opts = opts};
 
     (void)dc_disable_core_dumps();
+    dc_require_memory(1);
     /*
      * When Velero starts us, the arguments are its own and vary by version, so do not parse
      * them.

@@ -16,7 +16,7 @@ static int pack_with_failure(long allocation)
     int status;
 
     if (child == 0) {
-        dc_json_require_memory(NO_MEMORY);
+        dc_require_memory(NO_MEMORY);
         t_fault_arm(allocation);
         _exit(json_object_size(json_pack("{ss*}", "key", "value")) == 1 ? COMPLETE
                                                                         : INCOMPLETE);
