@@ -45,6 +45,15 @@ if(DECANT_PROGRAMS AND DECANT_WITH_PROTECTION AND DECANT_WITH_GATEWAY)
 endif()
 cmake_dependent_option(DECANT_TESTS "Build the tests" ON DECANT_IS_FULL OFF)
 
+# The programs parse untrusted data as root. tests/package/hardening checks these options in the released files.
+set(DECANT_HARDENING -fstack-protector-strong -fstack-clash-protection
+    $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE> $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=3>)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    list(APPEND DECANT_HARDENING -fcf-protection)
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    list(APPEND DECANT_HARDENING -mbranch-protection=standard)
+endif()
+
 add_compile_options(
     -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wvla
     -Wimplicit-fallthrough -Wswitch-enum -fno-omit-frame-pointer
@@ -74,8 +83,7 @@ if(DECANT_SANITIZE)
         add_link_options(-fuse-ld=mold)
     endif()
 else()
-    # _FORTIFY_SOURCE needs an optimised build without sanitizers.
-    add_compile_options($<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE> $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=2>)
+    add_compile_options(${DECANT_HARDENING})
 endif()
 
 find_package(PkgConfig REQUIRED)

@@ -35,13 +35,9 @@ target_link_libraries(decant-confined PRIVATE sandboxed_child)
 set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
 target_link_options(decant-confined PRIVATE LINKER:--as-needed)
 
-# This helper runs in images without libraries, so it is static and omits the sanitizers' options.
+# This helper runs in images without libraries.
 # deploy/image/build expects it in lib/decant. The suffix .static makes lintian accept a static program.
-add_executable(hand_over_root hand_over_root.c)
-set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.static
-    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
-    COMPILE_OPTIONS "-O2;-Wall;-Wextra;$<$<BOOL:${DECANT_WERROR}>:-Werror>" LINK_OPTIONS "-static;LINKER:-z,relro,-z,now"
-    POSITION_INDEPENDENT_CODE OFF)
+decant_static_helper(hand_over_root hand-over-root.static hand_over_root.c)
 add_dependencies(decant-node decant-confined hand_over_root)
 install(TARGETS hand_over_root RUNTIME DESTINATION lib/decant)
 

@@ -88,13 +88,8 @@ add_custom_command(TARGET decant POST_BUILD
     COMMAND ${CMAKE_COMMAND} -E create_symlink decant $<TARGET_FILE_DIR:decant>/kubectl-decant
     VERBATIM)
 
-# The launcher for deploy/package/plugin must run without libraries, so it is static and omits the sanitizers'
-# options.
-add_executable(plugin_launcher launcher.c)
-set_target_properties(plugin_launcher PROPERTIES OUTPUT_NAME plugin-launcher
-    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
-    COMPILE_OPTIONS "-O2;-Wall;-Wextra;$<$<BOOL:${DECANT_WERROR}>:-Werror>" LINK_OPTIONS "-static;LINKER:-z,relro,-z,now"
-    POSITION_INDEPENDENT_CODE OFF)
+# The launcher for deploy/package/plugin must run without libraries.
+decant_static_helper(plugin_launcher plugin-launcher launcher.c)
 add_dependencies(decant plugin_launcher)
 
 # The program generates its manual page from its option tables.

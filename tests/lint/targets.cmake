@@ -28,6 +28,16 @@ function(decant_program name library)
     install(TARGETS ${name} RUNTIME DESTINATION ${PROGRAM_DESTINATION})
 endfunction()
 
+# decant_static_helper(TARGET FILE-NAME SOURCE) builds lib/decant/FILE-NAME, a program that runs without any
+# library. It therefore omits the sanitizers' options.
+function(decant_static_helper target file_name source)
+    add_executable(${target} ${source})
+    set_target_properties(${target} PROPERTIES OUTPUT_NAME ${file_name}
+        RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
+        COMPILE_OPTIONS "-O2;-Wall;-Wextra;$<$<BOOL:${DECANT_WERROR}>:-Werror>;${DECANT_HARDENING}"
+        LINK_OPTIONS "-static-pie;LINKER:-z,relro,-z,now")
+endfunction()
+
 # decant_feature_table(FILE...) defines DC_WITH_PROTECTION, DC_WITH_CDI and DC_WITH_GATEWAY as 0 or 1 for
 # these files. All other objects are the same in every build, so a compiler cache can reuse them.
 function(decant_feature_table)
