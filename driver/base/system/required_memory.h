@@ -23,9 +23,11 @@ __attribute__((returns_nonnull)) void *dc_xcheck(void *memory);
 
 /* Like the functions of libc, but they never return NULL, not even for a size of 0. */
 __attribute__((returns_nonnull, malloc, alloc_size(1))) void *dc_xmalloc(size_t size);
-__attribute__((returns_nonnull, malloc, alloc_size(1, 2))) void *dc_xcalloc(size_t n, size_t size);
+__attribute__((returns_nonnull, malloc, alloc_size(1, 2))) void *dc_xcalloc(size_t n,
+                                                                            size_t size);
 __attribute__((returns_nonnull)) void *dc_xreallocarray(void *memory, size_t n, size_t size);
 __attribute__((returns_nonnull, malloc, nonnull)) char *dc_xstrdup(const char *text);
-__attribute__((returns_nonnull, malloc, nonnull)) char *dc_xstrndup(const char *text, size_t max);
-__attribute__((returns_nonnull, malloc, format(printf, 1, 2))) char *dc_xasprintf(const char *fmt,
-                                                                                  ...);
+__attribute__((returns_nonnull, malloc, nonnull)) char *dc_xstrndup(const char *text,
+                                                                    size_t max);
+__attribute__((returns_nonnull, malloc, format(printf, 1, 2))) char *dc_xasprintf(
+    const char *fmt, ...);
