@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/system/files.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "rpc/msg.h"
 
 /* Maximum length of a key prefix or value. See "Topology" in the CSI spec. */
@@ -66,9 +66,7 @@ int dc_csi_driver_init_staging_dir(struct dc_csi_driver *d, struct dc_err *err)
     const char *volumes = dc_store_volumes(d->store)->path;
     size_t len = (size_t)(strrchr(volumes, '/') - volumes);
 
-    d->staging_dir = dc_asprintf("%.*s/mounts", (int)len, volumes);
-    if (!d->staging_dir)
-        return dc_fail(err, DC_NO_MEMORY, 0, "data directory");
+    d->staging_dir = dc_xasprintf("%.*s/mounts", (int)len, volumes);
     if (d->no_stage && mkdir(d->staging_dir, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", d->staging_dir);
     return 0;
@@ -117,17 +115,14 @@ int dc_csi_check_capabilities(const struct dc_csi_driver *d, size_t n,
 
 Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zone)
 {
-    const struct dc_kv here = {d->topology_key, zone[0] ? zone : d->node_id};
-    Csi__V1__Topology *t = dc_msg_new(&csi__v1__topology__descriptor);
-    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
+    Csi__V1__Topology *t = dc_xcheck(dc_msg_new(&csi__v1__topology__descriptor));
+    Csi__V1__Topology__SegmentsEntry *here =
+        dc_xcheck(dc_msg_new(&csi__v1__topology__segments_entry__descriptor));
 
-    if (!t)
-        return NULL;
-    if (dc_msg_map(&csi__v1__topology__segments_entry__descriptor, (struct dc_kvs){&here, 1},
-                   &t->n_segments, &t->segments, &ignored) != 0) {
-        protobuf_c_message_free_unpacked(&t->base, NULL);
-        return NULL;
-    }
+    here->key = dc_xstrdup(d->topology_key);
+    here->value = dc_xstrdup(zone[0] ? zone : d->node_id);
+    t->segments = dc_xcalloc(1, sizeof(void *));
+    t->segments[t->n_segments++] = here;
     return t;
 }
 

@@ -76,10 +76,7 @@ int dc_csi_check_capabilities(const struct dc_csi_driver *d, size_t n,
                               Csi__V1__VolumeCapability *const *caps, bool *ret_wants_xfs,
                               struct dc_err *err);
 
-/*
- * Builds the topology of `zone`, or of the driver's node if `zone` is empty. NULL if out of
- * memory.
- */
+/* Builds the topology of `zone`, or of the driver's node if `zone` is empty. */
 Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zone);
 /* Returns the first of the driver's nodes that matches all segments, or NULL. */
 const struct dc_csi_served_node *dc_csi_match_node(const struct dc_csi_driver *d,
@@ -103,8 +100,7 @@ int dc_csi_check_attached(const struct dc_csi_served_node *node, const char *id,
 
 struct dc_condition;
 /* Builds a VolumeCondition message. */
-int dc_csi_condition_message(const struct dc_condition *condition,
-                             Csi__V1__VolumeCondition **ret, struct dc_err *err);
+Csi__V1__VolumeCondition *dc_csi_condition_message(const struct dc_condition *condition);
 
 /* Returns kubelet's plugin registration service, which is served on a separate socket. */
 struct dc_rpc_service dc_csi_registration_service(struct dc_csi_driver *d);

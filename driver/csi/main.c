@@ -9,7 +9,6 @@
 #include "base/program/opts.h"
 #include "base/program/startup.h"
 #include "base/system/required_memory.h"
-#include "base/text/buf.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/driver.h"
 #include "csi/stage/stage.h"
@@ -51,8 +50,8 @@ static char *make_registration_endpoint(const struct settings *s)
     if (!path)
         return NULL;
     if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
-        return dc_asprintf(SCHEME "%s/%s-reg.sock", path, s->driver_name);
-    return dc_asprintf(SCHEME "%s", path);
+        return dc_xasprintf(SCHEME "%s/%s-reg.sock", path, s->driver_name);
+    return dc_xasprintf(SCHEME "%s", path);
 }
 
 static int start_server(const char *endpoint, const struct dc_rpc_service *services, unsigned n,
@@ -86,9 +85,7 @@ static int start_peer(struct dc_csi_served_node *node, struct peer_server *ret,
     *ret = (struct peer_server){
         .services = {{&csi__v1__identity__descriptor, dc_csi_identity_methods, node->driver},
                      {&csi__v1__node__descriptor, dc_csi_node_methods, node}},
-        .endpoint = dc_asprintf(SCHEME "%s", node->socket)};
-    if (!ret->endpoint)
-        return dc_fail(err, DC_NO_MEMORY, 0, "endpoint");
+        .endpoint = dc_xasprintf(SCHEME "%s", node->socket)};
     return start_server(ret->endpoint, ret->services, DC_LEN(ret->services), &ret->server, err);
 }
 
@@ -106,10 +103,8 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
     struct peer_server peers[DC_LEN(d->nodes)] = {0};
     int sig = 0;
 
-    dc_autofree char *endpoint = dc_asprintf(SCHEME "%s", d->socket);
+    dc_autofree char *endpoint = dc_xasprintf(SCHEME "%s", d->socket);
     dc_autofree char *told = s->registration ? make_registration_endpoint(s) : NULL;
-    if (!endpoint)
-        return dc_fail(err, DC_NO_MEMORY, 0, "endpoint");
     if (s->registration && !told)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--kubelet-registration '%s': expected unix:///PATH or a directory",

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "csi/copy/snapshot_copy.h"
 #include "decant/log.h"
@@ -167,7 +168,7 @@ static int start_copy_thread(struct dc_copy *copy, struct dc_err *err)
     int rc = pthread_create(&thread, NULL, copy_thread, copy);
     (void)pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (rc != 0)
-        return dc_fail(err, DC_NO_MEMORY, rc, "start a copy");
+        return dc_fail(err, DC_EXHAUSTED, rc, "start a copy");
     (void)pthread_detach(thread);
     return 0;
 }
@@ -179,11 +180,8 @@ static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     if (c->stopping)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the driver is stopping");
 
-    DC_AUTO(copy_free_at) struct dc_copy *copy = calloc(1, sizeof *copy);
-    if (copy)
-        copy->args = strdup(plan->args);
-    if (!copy || !copy->args)
-        return dc_fail(err, DC_NO_MEMORY, 0, "start a copy");
+    DC_AUTO(copy_free_at) struct dc_copy *copy = dc_xcalloc(1, sizeof *copy);
+    copy->args = dc_xstrdup(plan->args);
     copy->copies = c;
     copy->has_waiter = true;
     (void)snprintf(copy->id, sizeof copy->id, "%s", plan->id);

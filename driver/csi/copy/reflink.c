@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "csi/copy/snapshot_copy.h"
 #include "decant/cleanup.h"
 
@@ -40,13 +41,9 @@ int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
 /* Emulates copy_file_range(2) with a read and a write. */
 static ssize_t copy_through_buffer(int src, int dst, uint64_t off, size_t len)
 {
-    dc_autofree char *buf = malloc(BUFFER);
-
-    if (!buf) {
-        errno = ENOMEM;
-        return -1;
-    }
+    dc_autofree char *buf = dc_xmalloc(BUFFER);
     ssize_t n = pread(src, buf, DC_MIN(len, BUFFER), (off_t)off);
+
     if (n > 0 && dc_file_write_at(dst, buf, (size_t)n, off) < (size_t)n)
         return -1;
     return n;

@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/store/store.h"
@@ -40,9 +41,7 @@ int dc_snapshot_copy_init(struct dc_snapshot_copy *t, const struct dc_copy_plan 
                           struct dc_err *err)
 {
     t->store = plan->store;
-    t->parts = calloc(plan->n, sizeof *t->parts);
-    if (!t->parts)
-        return dc_fail(err, DC_NO_MEMORY, 0, "start a copy");
+    t->parts = dc_xcalloc(plan->n, sizeof *t->parts);
     for (size_t i = 0; i < plan->n; i++) {
         struct dc_image_copy *p = &t->parts[i];
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "csi/request.h"
 #include "csi/service/service.h"
 #include "csi/stage/stage.h"
@@ -14,25 +15,17 @@
 #include "decant/log.h"
 #include "rpc/msg.h"
 
-static int confirm_capabilities(const Csi__V1__ValidateVolumeCapabilitiesRequest *req,
-                                Csi__V1__ValidateVolumeCapabilitiesResponse *r,
-                                struct dc_err *err)
+static void confirm_capabilities(const Csi__V1__ValidateVolumeCapabilitiesRequest *req,
+                                 Csi__V1__ValidateVolumeCapabilitiesResponse *r)
 {
-    Csi__V1__ValidateVolumeCapabilitiesResponse__Confirmed *c =
-        dc_msg_new(&csi__v1__validate_volume_capabilities_response__confirmed__descriptor);
+    Csi__V1__ValidateVolumeCapabilitiesResponse__Confirmed *c = dc_xcheck(
+        dc_msg_new(&csi__v1__validate_volume_capabilities_response__confirmed__descriptor));
 
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "answer of ValidateVolumeCapabilities");
     r->confirmed = c;
-    if (dc_msg_list(req->n_volume_capabilities, &c->volume_capabilities, err) != 0)
-        return -1;
-    for (size_t i = 0; i < req->n_volume_capabilities; i++) {
-        void *copy = dc_msg_copy(&req->volume_capabilities[i]->base);
-        if (!copy)
-            return dc_fail(err, DC_NO_MEMORY, 0, "answer of ValidateVolumeCapabilities");
-        c->volume_capabilities[c->n_volume_capabilities++] = copy;
-    }
-    return 0;
+    c->n_volume_capabilities = req->n_volume_capabilities;
+    c->volume_capabilities = dc_xcalloc(c->n_volume_capabilities, sizeof(void *));
+    for (size_t i = 0; i < c->n_volume_capabilities; i++)
+        c->volume_capabilities[i] = dc_xcheck(dc_msg_copy(&req->volume_capabilities[i]->base));
 }
 
 /* An unsupported capability is reported in the response's message, not as a gRPC error. */
@@ -60,11 +53,12 @@ static int validate_capabilities(void *service, struct dc_rpc_call *call,
                                   &why) != 0 ||
         dc_csi_check_access_modes(&v, req->n_volume_capabilities, req->volume_capabilities,
                                   &why) != 0)
-        return dc_msg_text(&r->message, why.msg, err);
-    if (req->n_volume_context > 0 || req->n_mutable_parameters > 0)
-        return dc_msg_text(&r->message, "the volume has no context and no mutable parameters",
-                           err);
-    return confirm_capabilities(req, r, err);
+        r->message = dc_xstrdup(why.msg);
+    else if (req->n_volume_context > 0 || req->n_mutable_parameters > 0)
+        r->message = dc_xstrdup("the volume has no context and no mutable parameters");
+    else
+        confirm_capabilities(req, r);
+    return 0;
 }
 
 static int get_capabilities(void *service, struct dc_rpc_call *call,
@@ -101,18 +95,15 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
 
     (void)call;
     (void)msg;
-    if (dc_msg_list(DC_LEN(claims), &r->capabilities, err) != 0)
-        return -1;
+    (void)err;
+    r->capabilities = dc_xcalloc(DC_LEN(claims), sizeof(void *));
     cap.type_case = CSI__V1__CONTROLLER_SERVICE_CAPABILITY__TYPE_RPC;
     cap.rpc = &rpc;
     for (size_t i = 0; i < DC_LEN(claims); i++) {
         if (claims[i].attach && !d->attach_required)
             continue;
         rpc.type = claims[i].type;
-        r->capabilities[r->n_capabilities] = dc_msg_copy(&cap.base);
-        if (!r->capabilities[r->n_capabilities])
-            return dc_fail(err, DC_NO_MEMORY, 0, "capabilities");
-        r->n_capabilities++;
+        r->capabilities[r->n_capabilities++] = dc_xcheck(dc_msg_copy(&cap.base));
     }
     return 0;
 }
@@ -137,21 +128,17 @@ const struct dc_rpc_method dc_csi_controller_methods[] = {
 
 /* --- ListVolumes, ControllerGetVolume, GetCapacity --- */
 
-int dc_csi_condition_message(const struct dc_condition *condition,
-                             Csi__V1__VolumeCondition **ret, struct dc_err *err)
+Csi__V1__VolumeCondition *dc_csi_condition_message(const struct dc_condition *condition)
 {
-    Csi__V1__VolumeCondition *c = dc_msg_new(&csi__v1__volume_condition__descriptor);
+    Csi__V1__VolumeCondition *c = dc_xcheck(dc_msg_new(&csi__v1__volume_condition__descriptor));
 
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume condition");
-    *ret = c;
     c->abnormal = condition->abnormal;
-    return dc_msg_text(&c->message, condition->text, err);
+    c->message = dc_xstrdup(condition->text);
+    return c;
 }
 
 /* Reports the volume as abnormal if the health check itself fails. */
-static int get_condition(const struct dc_csi_driver *d, const char *id,
-                         Csi__V1__VolumeCondition **ret, struct dc_err *err)
+static Csi__V1__VolumeCondition *get_condition(const struct dc_csi_driver *d, const char *id)
 {
     struct dc_condition condition;
     struct dc_err own = {0};
@@ -161,18 +148,16 @@ static int get_condition(const struct dc_csi_driver *d, const char *id,
         (void)snprintf(condition.text, sizeof condition.text, "%.*s",
                        (int)sizeof condition.text - 1, own.msg);
     }
-    return dc_csi_condition_message(&condition, ret, err);
+    return dc_csi_condition_message(&condition);
 }
 
 static int fill_entry(const struct dc_csi_driver *d, const struct dc_volume *v,
                       Csi__V1__ListVolumesResponse__Entry *e, struct dc_err *err)
 {
     e->volume = dc_csi_volume_message(d, v);
-    e->status = dc_msg_new(&csi__v1__list_volumes_response__volume_status__descriptor);
-    if (!e->volume || !e->status)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list volumes");
-    if (get_condition(d, v->id, &e->status->volume_condition, err) != 0)
-        return -1;
+    e->status =
+        dc_xcheck(dc_msg_new(&csi__v1__list_volumes_response__volume_status__descriptor));
+    e->status->volume_condition = get_condition(d, v->id);
     return dc_csi_attached_nodes(d, v->id, &e->status->n_published_node_ids,
                                  &e->status->published_node_ids, err);
 }
@@ -183,8 +168,7 @@ static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, 
 {
     size_t end = max == 0 || ids->n - first < max ? ids->n : first + max;
 
-    if (dc_msg_list(end - first, &r->entries, err) != 0)
-        return -1;
+    r->entries = dc_xcalloc(end - first, sizeof(void *));
     for (size_t i = first; i < end; i++) {
         Csi__V1__ListVolumesResponse__Entry *e;
         struct dc_err own = {0};
@@ -195,14 +179,14 @@ static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, 
                 dc_log_err(DC_LOG_WARN, "csi", "ignoring: a volume is not listed", &own, NULL);
             continue;
         }
-        e = dc_msg_new(&csi__v1__list_volumes_response__entry__descriptor);
-        if (!e)
-            return dc_fail(err, DC_NO_MEMORY, 0, "list volumes");
+        e = dc_xcheck(dc_msg_new(&csi__v1__list_volumes_response__entry__descriptor));
         r->entries[r->n_entries++] = e;
         if (fill_entry(d, &v, e, err) != 0)
             return -1;
     }
-    return end < ids->n ? dc_msg_text(&r->next_token, ids->id[end], err) : 0;
+    if (end < ids->n)
+        r->next_token = dc_xstrdup(ids->id[end]);
+    return 0;
 }
 
 /*
@@ -243,11 +227,9 @@ int dc_csi_get_volume(void *service, struct dc_rpc_call *call, const ProtobufCMe
         dc_store_load(d->store, req->volume_id, &v, err) != 0)
         return -1;
     r->volume = dc_csi_volume_message(d, &v);
-    r->status = dc_msg_new(&csi__v1__controller_get_volume_response__volume_status__descriptor);
-    if (!r->volume || !r->status)
-        return dc_fail(err, DC_NO_MEMORY, 0, "answer of ControllerGetVolume");
-    if (get_condition(d, v.id, &r->status->volume_condition, err) != 0)
-        return -1;
+    r->status = dc_xcheck(
+        dc_msg_new(&csi__v1__controller_get_volume_response__volume_status__descriptor));
+    r->status->volume_condition = get_condition(d, v.id);
     return dc_csi_attached_nodes(d, v.id, &r->status->n_published_node_ids,
                                  &r->status->published_node_ids, err);
 }
@@ -291,9 +273,7 @@ int dc_csi_get_capacity(void *service, struct dc_rpc_call *call, const ProtobufC
         (int64_t)(bytes > DC_CSI_RESERVE_BYTES ? bytes - DC_CSI_RESERVE_BYTES : 0);
     if (!xfs)
         return 0;
-    r->minimum_volume_size = dc_msg_new(&google__protobuf__int64_value__descriptor);
-    if (!r->minimum_volume_size)
-        return dc_fail(err, DC_NO_MEMORY, 0, "answer of GetCapacity");
+    r->minimum_volume_size = dc_xcheck(dc_msg_new(&google__protobuf__int64_value__descriptor));
     r->minimum_volume_size->value = (int64_t)DC_XFS_MIN_BYTES;
     return 0;
 }

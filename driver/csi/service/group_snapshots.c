@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "csi/service/service.h"
 #include "decant/log.h"
 #include "rpc/msg.h"
@@ -99,10 +99,8 @@ static int take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call
                                struct dc_group *g, struct dc_err *err)
 {
     const struct dc_copy_caller caller = {dc_csi_is_call_cancelled, call};
-    dc_autofree struct group_scratch *w = calloc(1, sizeof *w);
+    dc_autofree struct group_scratch *w = dc_xcalloc(1, sizeof *w);
 
-    if (!w)
-        return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot");
     if (plan_items(d, g, w, err) != 0 || dc_disk_space_check(d->store, 0, err) != 0)
         return -1;
     const struct dc_copy_plan plan = {.store = d->store,
@@ -147,27 +145,20 @@ static int find_or_take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_ca
 static int group_message(const struct dc_csi_driver *d, const struct dc_group *g,
                          Csi__V1__VolumeGroupSnapshot **ret, struct dc_err *err)
 {
-    Csi__V1__VolumeGroupSnapshot *m = dc_msg_new(&csi__v1__volume_group_snapshot__descriptor);
+    Csi__V1__VolumeGroupSnapshot *m =
+        dc_xcheck(dc_msg_new(&csi__v1__volume_group_snapshot__descriptor));
 
-    if (!m)
-        return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
     *ret = m;
     m->ready_to_use = 1;
     m->creation_time = dc_csi_time_message(g->taken_ns);
-    if (!m->creation_time)
-        return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
-    if (dc_msg_text(&m->group_snapshot_id, g->id, err) != 0 ||
-        dc_msg_list(g->n, &m->snapshots, err) != 0)
-        return -1;
+    m->group_snapshot_id = dc_xstrdup(g->id);
+    m->snapshots = dc_xcalloc(g->n, sizeof(void *));
     for (size_t i = 0; i < g->n; i++) {
         struct dc_snapshot s;
 
         if (dc_snapshot_load(d->store, g->members[i], &s, err) != 0)
             return -1;
-        m->snapshots[i] = dc_csi_snapshot_message(&s);
-        if (!m->snapshots[i])
-            return dc_fail(err, DC_NO_MEMORY, 0, "group snapshot response");
-        m->n_snapshots++;
+        m->snapshots[m->n_snapshots++] = dc_csi_snapshot_message(&s);
     }
     return 0;
 }
@@ -280,16 +271,13 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
     (void)service;
     (void)call;
     (void)msg;
-    if (dc_msg_list(1, &r->capabilities, err) != 0)
-        return -1;
+    (void)err;
     rpc.type =
         CSI__V1__GROUP_CONTROLLER_SERVICE_CAPABILITY__RPC__TYPE__CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT;
     cap.type_case = CSI__V1__GROUP_CONTROLLER_SERVICE_CAPABILITY__TYPE_RPC;
     cap.rpc = &rpc;
-    r->capabilities[0] = dc_msg_copy(&cap.base);
-    if (!r->capabilities[0])
-        return dc_fail(err, DC_NO_MEMORY, 0, "capabilities");
-    r->n_capabilities = 1;
+    r->capabilities = dc_xcalloc(1, sizeof(void *));
+    r->capabilities[r->n_capabilities++] = dc_xcheck(dc_msg_copy(&cap.base));
     return 0;
 }
 

@@ -4,6 +4,7 @@
  * kubelet plugin registration.
  */
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "csi/driver.h"
 #include "decant/log.h"
 #include "proto/pluginregistration.pb-c.h"
@@ -17,19 +18,9 @@ static int get_plugin_info(void *service, struct dc_rpc_call *call, const Protob
 
     (void)call;
     (void)req;
-    if (dc_msg_text(&r->name, d->name, err) != 0)
-        return -1;
-    return dc_msg_text(&r->vendor_version, DECANT_VERSION, err);
-}
-
-/* `r->capabilities` must have room for another entry. */
-static int add_capability(Csi__V1__GetPluginCapabilitiesResponse *r,
-                          const Csi__V1__PluginCapability *cap, struct dc_err *err)
-{
-    r->capabilities[r->n_capabilities] = dc_msg_copy(&cap->base);
-    if (!r->capabilities[r->n_capabilities])
-        return dc_fail(err, DC_NO_MEMORY, 0, "capabilities");
-    r->n_capabilities++;
+    (void)err;
+    r->name = dc_xstrdup(d->name);
+    r->vendor_version = dc_xstrdup(DECANT_VERSION);
     return 0;
 }
 
@@ -51,19 +42,19 @@ static int get_plugin_capabilities(void *service, struct dc_rpc_call *call,
     (void)service;
     (void)call;
     (void)req;
-    if (dc_msg_list(DC_LEN(types) + 1, &r->capabilities, err) != 0)
-        return -1;
+    (void)err;
+    r->capabilities = dc_xcalloc(DC_LEN(types) + 1, sizeof(void *));
     cap.type_case = CSI__V1__PLUGIN_CAPABILITY__TYPE_SERVICE;
     cap.service = &svc;
     for (size_t i = 0; i < DC_LEN(types); i++) {
         svc.type = types[i];
-        if (add_capability(r, &cap, err) != 0)
-            return -1;
+        r->capabilities[r->n_capabilities++] = dc_xcheck(dc_msg_copy(&cap.base));
     }
     growth.type = CSI__V1__PLUGIN_CAPABILITY__VOLUME_EXPANSION__TYPE__ONLINE;
     cap.type_case = CSI__V1__PLUGIN_CAPABILITY__TYPE_VOLUME_EXPANSION;
     cap.volume_expansion = &growth;
-    return add_capability(r, &cap, err);
+    r->capabilities[r->n_capabilities++] = dc_xcheck(dc_msg_copy(&cap.base));
+    return 0;
 }
 
 static int probe_driver(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
@@ -77,9 +68,7 @@ static int probe_driver(void *service, struct dc_rpc_call *call, const ProtobufC
     (void)req;
     if (dc_store_check_present(d->store, &dead) != 0)
         return dc_fail(err, DC_PRECONDITION, 0, "%s", dead.msg);
-    r->ready = dc_msg_new(&google__protobuf__bool_value__descriptor);
-    if (!r->ready)
-        return dc_fail(err, DC_NO_MEMORY, 0, "probe");
+    r->ready = dc_xcheck(dc_msg_new(&google__protobuf__bool_value__descriptor));
     r->ready->value = 1;
     return 0;
 }
@@ -108,10 +97,9 @@ static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMess
 
     (void)call;
     (void)req;
-    if (dc_msg_text(&r->type, "CSIPlugin", err) != 0 ||
-        dc_msg_text(&r->name, d->name, err) != 0 ||
-        dc_msg_text(&r->endpoint, d->socket, err) != 0)
-        return -1;
+    r->type = dc_xstrdup("CSIPlugin");
+    r->name = dc_xstrdup(d->name);
+    r->endpoint = dc_xstrdup(d->socket);
     return dc_msg_texts(versions, 1, &r->n_supported_versions, &r->supported_versions, err);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* csi/service/node.c - the node service. See CSI spec v1.12.0, "Node Service RPC". */
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "csi/driver.h"
 #include "csi/request.h"
 #include "csi/stage/stage.h"
@@ -129,19 +130,16 @@ static int unpublish_volume(void *service, struct dc_rpc_call *call,
                                  err);
 }
 
-static int add_usage(Csi__V1__NodeGetVolumeStatsResponse *r, Csi__V1__VolumeUsage__Unit unit,
-                     uint64_t total, uint64_t available, uint64_t used, struct dc_err *err)
+static void add_usage(Csi__V1__NodeGetVolumeStatsResponse *r, Csi__V1__VolumeUsage__Unit unit,
+                      uint64_t total, uint64_t available, uint64_t used)
 {
-    Csi__V1__VolumeUsage *u = dc_msg_new(&csi__v1__volume_usage__descriptor);
+    Csi__V1__VolumeUsage *u = dc_xcheck(dc_msg_new(&csi__v1__volume_usage__descriptor));
 
-    if (!u)
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume stats");
     r->usage[r->n_usage++] = u;
     u->unit = unit;
     u->total = (int64_t)total;
     u->available = (int64_t)available;
     u->used = (int64_t)used;
-    return 0;
 }
 
 static int get_stats(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -163,19 +161,17 @@ static int get_stats(void *service, struct dc_rpc_call *call, const ProtobufCMes
         return dc_fail(err, DC_BAD_INPUT, 0, "volume_path is missing");
     if (dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_volume_usage(d->store, req->volume_id, req->volume_path, &usage, &condition, err) !=
-            0 ||
-        dc_csi_condition_message(&condition, &r->volume_condition, err) != 0)
+            0)
         return -1;
+    r->volume_condition = dc_csi_condition_message(&condition);
     if (!usage.known)
         return 0;
-    if (dc_msg_list(2, &r->usage, err) != 0 ||
-        add_usage(r, CSI__V1__VOLUME_USAGE__UNIT__BYTES, usage.total, usage.available,
-                  usage.used, err) != 0)
-        return -1;
-    if (usage.block)
-        return 0;
-    return add_usage(r, CSI__V1__VOLUME_USAGE__UNIT__INODES, usage.inodes,
-                     usage.inodes_available, usage.inodes_used, err);
+    r->usage = dc_xcalloc(2, sizeof(void *));
+    add_usage(r, CSI__V1__VOLUME_USAGE__UNIT__BYTES, usage.total, usage.available, usage.used);
+    if (!usage.block)
+        add_usage(r, CSI__V1__VOLUME_USAGE__UNIT__INODES, usage.inodes, usage.inodes_available,
+                  usage.inodes_used);
+    return 0;
 }
 
 static int expand_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -224,16 +220,13 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
 
     (void)call;
     (void)msg;
-    if (dc_msg_list(DC_LEN(types), &r->capabilities, err) != 0)
-        return -1;
+    (void)err;
+    r->capabilities = dc_xcalloc(DC_LEN(types), sizeof(void *));
     cap.type_case = CSI__V1__NODE_SERVICE_CAPABILITY__TYPE_RPC;
     cap.rpc = &rpc;
     for (size_t i = d->no_stage ? 1 : 0; i < DC_LEN(types); i++) {
         rpc.type = types[i];
-        r->capabilities[r->n_capabilities] = dc_msg_copy(&cap.base);
-        if (!r->capabilities[r->n_capabilities])
-            return dc_fail(err, DC_NO_MEMORY, 0, "capabilities");
-        r->n_capabilities++;
+        r->capabilities[r->n_capabilities++] = dc_xcheck(dc_msg_copy(&cap.base));
     }
     return 0;
 }
@@ -247,13 +240,12 @@ static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMess
 
     (void)call;
     (void)msg;
-    if (dc_msg_text(&r->node_id, node->id, err) != 0)
-        return -1;
+    (void)err;
+    r->node_id = dc_xstrdup(node->id);
     r->max_volumes_per_node = (int64_t)d->max_volumes;
-    if (d->no_topology)
-        return 0;
-    r->accessible_topology = dc_csi_topology(d, node->zone);
-    return r->accessible_topology ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "node info");
+    if (!d->no_topology)
+        r->accessible_topology = dc_csi_topology(d, node->zone);
+    return 0;
 }
 
 const struct dc_rpc_method dc_csi_node_methods[] = {

@@ -8,7 +8,6 @@
 
 /* volumes.c */
 dc_rpc_unary_fn dc_csi_create_volume, dc_csi_delete_volume;
-/* Returns NULL if out of memory. */
 Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d,
                                        const struct dc_volume *v);
 
@@ -50,7 +49,6 @@ int dc_csi_drop_dependents(const struct dc_csi_driver *d, const char *id, struct
 /* snapshots.c */
 dc_rpc_unary_fn dc_csi_create_snapshot, dc_csi_delete_snapshot, dc_csi_get_snapshot,
     dc_csi_list_snapshots;
-/* Both return NULL if out of memory. */
 Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s);
 Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns);
 /*

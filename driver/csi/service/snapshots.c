@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "csi/service/service.h"
 #include "csi/stage/emulated_quirks.h"
@@ -22,31 +22,25 @@ bool dc_csi_is_call_cancelled(const void *call)
 
 Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns)
 {
-    Google__Protobuf__Timestamp *m = dc_msg_new(&google__protobuf__timestamp__descriptor);
+    Google__Protobuf__Timestamp *m =
+        dc_xcheck(dc_msg_new(&google__protobuf__timestamp__descriptor));
 
-    if (m) {
-        m->seconds = ns / (int64_t)DC_NS_PER_S;
-        m->nanos = (int32_t)(ns % (int64_t)DC_NS_PER_S);
-    }
+    m->seconds = ns / (int64_t)DC_NS_PER_S;
+    m->nanos = (int32_t)(ns % (int64_t)DC_NS_PER_S);
     return m;
 }
 
 Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s)
 {
-    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
-    Csi__V1__Snapshot *m = dc_msg_new(&csi__v1__snapshot__descriptor);
+    Csi__V1__Snapshot *m = dc_xcheck(dc_msg_new(&csi__v1__snapshot__descriptor));
 
-    if (!m)
-        return NULL;
     m->size_bytes = s->used_bytes > 0 ? s->used_bytes : (int64_t)s->capacity;
     m->ready_to_use = s->ready_ms <= dc_clock_wall_ms();
     m->creation_time = dc_csi_time_message(s->taken_ns);
-    if (m->creation_time && dc_msg_text(&m->snapshot_id, s->id, &ignored) == 0 &&
-        dc_msg_text(&m->source_volume_id, s->volume, &ignored) == 0 &&
-        dc_msg_text(&m->group_snapshot_id, s->group, &ignored) == 0)
-        return m;
-    protobuf_c_message_free_unpacked(&m->base, NULL);
-    return NULL;
+    m->snapshot_id = dc_xstrdup(s->id);
+    m->source_volume_id = dc_xstrdup(s->volume);
+    m->group_snapshot_id = dc_xstrdup(s->group);
+    return m;
 }
 
 int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err)
@@ -188,7 +182,7 @@ int dc_csi_create_snapshot(void *service, struct dc_rpc_call *call, const Protob
         find_or_take_snapshot(d, call, &s, err) != 0)
         return -1;
     r->snapshot = dc_csi_snapshot_message(&s);
-    return r->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of CreateSnapshot");
+    return 0;
 }
 
 int dc_csi_delete_snapshot(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -226,7 +220,7 @@ int dc_csi_get_snapshot(void *service, struct dc_rpc_call *call, const ProtobufC
         dc_snapshot_load(d->store, req->snapshot_id, &s, err) != 0)
         return -1;
     r->snapshot = dc_csi_snapshot_message(&s);
-    return r->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of GetSnapshot");
+    return 0;
 }
 
 /* --- Listing --- */
@@ -251,40 +245,34 @@ static bool is_requested(const struct dc_csi_driver *d,
     return req->source_volume_id[0] == '\0' || strcmp(req->source_volume_id, ret->volume) == 0;
 }
 
-static int add_entry(Csi__V1__ListSnapshotsResponse *r, const struct dc_snapshot *s,
-                     struct dc_err *err)
+static void add_entry(Csi__V1__ListSnapshotsResponse *r, const struct dc_snapshot *s)
 {
     Csi__V1__ListSnapshotsResponse__Entry *e =
-        dc_msg_new(&csi__v1__list_snapshots_response__entry__descriptor);
+        dc_xcheck(dc_msg_new(&csi__v1__list_snapshots_response__entry__descriptor));
 
-    if (!e)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list snapshots");
-    r->entries[r->n_entries++] = e;
     e->snapshot = dc_csi_snapshot_message(s);
-    return e->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list snapshots");
+    r->entries[r->n_entries++] = e;
 }
 
 /* Filters before paginating, so that every page but the last is full. */
-static int add_entries(const struct dc_csi_driver *d, const Csi__V1__ListSnapshotsRequest *req,
-                       const struct dc_ids *ids, Csi__V1__ListSnapshotsResponse *r,
-                       struct dc_err *err)
+static void add_entries(const struct dc_csi_driver *d, const Csi__V1__ListSnapshotsRequest *req,
+                        const struct dc_ids *ids, Csi__V1__ListSnapshotsResponse *r)
 {
     size_t max = req->max_entries > 0 ? (size_t)req->max_entries : SIZE_MAX;
 
-    if (dc_msg_list(ids->n < max ? ids->n : max, &r->entries, err) != 0)
-        return -1;
+    r->entries = dc_xcalloc(ids->n < max ? ids->n : max, sizeof(void *));
     for (size_t i = 0; i < ids->n; i++) {
         struct dc_snapshot s;
 
         if (strcmp(ids->id[i], req->starting_token) < 0 ||
             !is_requested(d, req, ids->id[i], &s))
             continue;
-        if (r->n_entries == max)
-            return dc_msg_text(&r->next_token, s.id, err);
-        if (add_entry(r, &s, err) != 0)
-            return -1;
+        if (r->n_entries == max) {
+            r->next_token = dc_xstrdup(s.id);
+            return;
+        }
+        add_entry(r, &s);
     }
-    return 0;
 }
 
 /*
@@ -306,5 +294,6 @@ int dc_csi_list_snapshots(void *service, struct dc_rpc_call *call, const Protobu
     if (dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
         dc_snapshot_list(d->store, &ids, err) != 0)
         return -1;
-    return add_entries(d, req, &ids, (Csi__V1__ListSnapshotsResponse *)reply, err);
+    add_entries(d, req, &ids, (Csi__V1__ListSnapshotsResponse *)reply);
+    return 0;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "csi/request.h"
 #include "csi/service/service.h"
 #include "csi/stage/emulated_quirks.h"
@@ -271,29 +272,22 @@ static Csi__V1__VolumeContentSource *source_message(const char *id)
         source.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_SNAPSHOT;
         source.snapshot = &snapshot;
     }
-    return dc_msg_copy(&source.base);
+    return dc_xcheck(dc_msg_copy(&source.base));
 }
 
 Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d, const struct dc_volume *v)
 {
-    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
-    Csi__V1__Volume *m = dc_msg_new(&csi__v1__volume__descriptor);
+    Csi__V1__Volume *m = dc_xcheck(dc_msg_new(&csi__v1__volume__descriptor));
 
-    if (!m)
-        return NULL;
     m->capacity_bytes = (int64_t)v->capacity;
-    const bool has_id = dc_msg_text(&m->volume_id, v->id, &ignored) == 0;
-    if (has_id && !d->no_topology && dc_msg_list(1, &m->accessible_topology, &ignored) == 0) {
-        m->accessible_topology[0] = dc_csi_topology(d, v->zone);
-        m->n_accessible_topology = m->accessible_topology[0] ? 1 : 0;
+    m->volume_id = dc_xstrdup(v->id);
+    if (!d->no_topology) {
+        m->accessible_topology = dc_xcalloc(1, sizeof(void *));
+        m->accessible_topology[m->n_accessible_topology++] = dc_csi_topology(d, v->zone);
     }
     if (v->source[0] != '\0')
         m->content_source = source_message(v->source);
-    if (has_id && (d->no_topology || m->n_accessible_topology == 1) &&
-        (v->source[0] == '\0' || m->content_source))
-        return m;
-    protobuf_c_message_free_unpacked(&m->base, NULL);
-    return NULL;
+    return m;
 }
 
 int dc_csi_create_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -324,7 +318,7 @@ int dc_csi_create_volume(void *service, struct dc_rpc_call *call, const Protobuf
         find_or_create(d, call, req, xfs, &v, err) != 0)
         return -1;
     r->volume = dc_csi_volume_message(d, &v);
-    return r->volume ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of CreateVolume");
+    return 0;
 }
 
 int dc_csi_delete_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "csi/stage/emulated_quirks.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"
@@ -237,15 +237,9 @@ int dc_unpublish_volume(struct dc_csi_store *store, const char *id, const char *
 /* --- Publishing without NodeStageVolume, through an internal staging path --- */
 
 /* Builds the volume's internal staging path, which the caller frees. */
-static int get_internal_staging_path(const char *private, const char *id, char **ret,
-                                     struct dc_err *err)
+static char *get_internal_staging_path(const char *private, const char *id)
 {
-    char *path = dc_asprintf("%s/%s", private, id);
-
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "staging path of volume %s", id);
-    *ret = path;
-    return 0;
+    return dc_xasprintf("%s/%s", private, id);
 }
 
 /* The state of a volume relative to its internal staging path. */
@@ -293,13 +287,12 @@ int dc_publish_unstaged(struct dc_csi_store *store, const char *private, const c
                         const char *target, const struct dc_stage_request *want, bool readonly,
                         struct dc_err *err)
 {
-    dc_autofree char *path = NULL;
+    dc_autofree char *path = get_internal_staging_path(private, id);
     struct dc_stage_request own = *want;
     struct dc_err ignored = {0};
     struct staging_state now;
 
-    if (get_internal_staging_path(private, id, &path, err) != 0 ||
-        read_staging(store, id, path, &now, err) != 0)
+    if (read_staging(store, id, path, &now, err) != 0)
         return -1;
     if (now.n == 0 && now.staged && strcmp(now.cap, want->cap->digest) != 0 &&
         unstage_unused(store, id, path, err) != 0)
@@ -322,11 +315,10 @@ int dc_publish_unstaged(struct dc_csi_store *store, const char *private, const c
 int dc_unpublish_unstaged(struct dc_csi_store *store, const char *private, const char *id,
                           const char *target, struct dc_err *err)
 {
-    dc_autofree char *path = NULL;
+    dc_autofree char *path = get_internal_staging_path(private, id);
     struct staging_state now;
 
     if (dc_unpublish_volume(store, id, target, err) != 0 ||
-        get_internal_staging_path(private, id, &path, err) != 0 ||
         read_staging(store, id, path, &now, err) != 0)
         return -1;
     return now.staged ? unstage_unused(store, id, path, err) : 0;

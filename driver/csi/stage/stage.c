@@ -165,10 +165,10 @@ int dc_stage_volume(struct dc_csi_store *store, const char *id,
         opts.flags |= MS_RDONLY;
     place.readonly = want->readonly || (opts.flags & MS_RDONLY) != 0;
     memcpy(place.cap, cap->digest, sizeof place.cap);
-    if (dc_session_init(&session, store, id, err) != 0 ||
-        check_stage(&session, want, err) != 0 ||
-        dc_locations_stage(&session.locations, &place, err) != 0 ||
-        dc_session_save(&session, err) != 0)
+    if (dc_session_init(&session, store, id, err) != 0 || check_stage(&session, want, err) != 0)
+        return -1;
+    dc_locations_stage(&session.locations, &place);
+    if (dc_session_save(&session, err) != 0)
         return -1;
 
     int rc = dc_loop_device_attach(session.image, id, false, &lo, err);

@@ -149,8 +149,8 @@ int dc_session_unstage(struct dc_session *session, struct dc_err *err)
     if (session->locations.staged.path && !session->locations.staged.block &&
         dc_session_unmount(session, session->locations.staged.path, err) != 0)
         return -1;
-    if (take_down_devices(session, err) != 0 ||
-        dc_locations_stage(&session->locations, NULL, err) != 0)
+    if (take_down_devices(session, err) != 0)
         return -1;
+    dc_locations_stage(&session->locations, NULL);
     return dc_session_save(session, err);
 }

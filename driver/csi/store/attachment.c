@@ -16,8 +16,6 @@ char *dc_attachments_encode(const struct dc_attachments *a)
 {
     dc_autojson json_t *j = json_pack("{si s[]}", "version", VERSION, "nodes");
 
-    if (!j)
-        return NULL;
     for (size_t i = 0; i < a->n; i++) {
         const struct dc_attachment *at = &a->at[i];
 
@@ -101,7 +99,7 @@ int dc_attachments_save(const struct dc_csi_store *store, const char *id,
     }
     dc_autofree char *text = dc_attachments_encode(a);
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record where volume %s is attached", id);
+        return dc_record_fail_encoding("the attachments of volume", id, err);
     return dc_file_write(dir, FILE_NAME, text, err);
 }
 

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 
 #include "base/system/files.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
@@ -32,10 +32,8 @@ int dc_object_dir_open(struct dc_object_dir *objects, int top, const char *dir,
                        const char *name, const char *what, const char *prefix,
                        struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", dir, name);
+    dc_autofree char *path = dc_xasprintf("%s/%s", dir, name);
 
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "open %s/%s", dir, name);
     if (mkdirat(top, name, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", path);
     int fd = openat(top, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -253,12 +251,10 @@ static int add_id(void *arg, const char *name, struct dc_err *err)
 {
     struct listing *l = arg;
 
+    (void)err;
     if (!id_ok(l->objects, name))
         return 0;
-    void *grown = realloc(l->ids.id, (l->ids.n + 1) * sizeof *l->ids.id);
-    if (!grown)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list the data directory");
-    l->ids.id = grown;
+    l->ids.id = dc_xreallocarray(l->ids.id, l->ids.n + 1, sizeof *l->ids.id);
     (void)snprintf(l->ids.id[l->ids.n++], DC_VOLUME_ID, "%s", name);
     return 0;
 }

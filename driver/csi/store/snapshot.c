@@ -57,7 +57,7 @@ int dc_snapshot_commit(const struct dc_csi_store *store, const struct dc_snapsho
     dc_autofree char *meta = dc_snapshot_encode(s);
 
     if (!meta)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record of snapshot %s", s->id);
+        return dc_record_fail_encoding("snapshot", s->id, err);
     return dc_object_dir_commit(dc_store_snapshots(store), s->id, meta, err);
 }
 
@@ -130,7 +130,7 @@ static int commit_all(const struct dc_csi_store *store, const struct dc_group *g
     dc_autoclose int dir = -1;
 
     if (!meta)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record of group snapshot %s", g->id);
+        return dc_record_fail_encoding("group snapshot", g->id, err);
     /* Remove the members of an interrupted attempt, which have the same IDs. */
     if (remove_members(store, g->id, err) != 0)
         return -1;

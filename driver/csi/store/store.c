@@ -11,6 +11,7 @@
 #include <sys/statvfs.h>
 
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 
@@ -68,7 +69,7 @@ int dc_store_save(const struct dc_csi_store *store, const struct dc_volume *v,
     dc_autofree char *text = dc_volume_encode(v);
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record of volume %s", v->id);
+        return dc_record_fail_encoding("volume", v->id, err);
     return dc_object_dir_set_meta(&store->volumes, v->id, text, err);
 }
 
@@ -98,7 +99,7 @@ int dc_store_commit(const struct dc_csi_store *store, const struct dc_volume *v,
     dc_autofree char *meta = dc_volume_encode(v);
 
     if (!meta)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record of volume %s", v->id);
+        return dc_record_fail_encoding("volume", v->id, err);
     return dc_object_dir_commit(&store->volumes, v->id, meta, err);
 }
 
@@ -149,7 +150,7 @@ int dc_store_save_locations(const struct dc_csi_store *store, const char *id,
     dc_autoclose int dir = -1;
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record the mount points of volume %s", id);
+        return dc_record_fail_encoding("the mount points of volume", id, err);
     if (strlen(text) > DC_RECORD_MAX)
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "the paths of volume %s take more than %u bytes: unpublish some", id,
@@ -266,11 +267,9 @@ int dc_store_open(const char *dir, struct dc_csi_store **ret, struct dc_err *err
         return dc_fail(err, dc_file_error_kind(errno), errno, "create the data directory %s",
                        dir);
 
-    DC_AUTO(close_at) struct dc_csi_store *store = calloc(1, sizeof *store);
+    DC_AUTO(close_at) struct dc_csi_store *store = dc_xcalloc(1, sizeof *store);
     dc_autofree char *real = realpath(dir, NULL);
     dc_autoclose int top = real ? open(real, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (!store)
-        return dc_fail(err, DC_NO_MEMORY, 0, "open the data directory %s", dir);
     store->lock = -1;
     if (top < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the data directory %s", dir);

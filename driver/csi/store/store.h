@@ -146,5 +146,5 @@ int dc_attachments_add(struct dc_attachments *a, const struct dc_attachment *new
                        struct dc_err *err);
 void dc_attachments_drop(struct dc_attachments *a, const char *node);
 
-char *dc_attachments_encode(const struct dc_attachments *a); /* NULL if out of memory. */
+char *dc_attachments_encode(const struct dc_attachments *a);
 int dc_attachments_decode(const char *text, struct dc_attachments *ret, struct dc_err *err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 
 #define VERSION 1
@@ -62,27 +63,41 @@ bool dc_volume_id_ok(const char *id)
     return dc_id_ok(DC_VOLUME_PREFIX, id);
 }
 
-/* Omits the member if it is unset, as for all parameters. Returns false if out of memory. */
-static bool put_pool(json_t *j, const char *pool)
+int dc_record_fail_encoding(const char *what, const char *id, struct dc_err *err)
 {
-    return !pool[0] || dc_json_put(j, "pool", json_string(pool));
+    return dc_fail(err, DC_BAD_INPUT, 0, "cannot record %s %s: a text is not valid UTF-8", what,
+                   id);
+}
+
+/* These three omit a member that is unset. put_text() fails for invalid UTF-8. */
+static bool put_text(json_t *j, const char *key, const char *text)
+{
+    return !text[0] || dc_json_put(j, key, json_string(text));
+}
+
+static void put_number(json_t *j, const char *key, int64_t number)
+{
+    if (number != 0)
+        (void)dc_json_put(j, key, json_integer(number));
+}
+
+static void put_flag(json_t *j, const char *key, bool is_set)
+{
+    if (is_set)
+        (void)dc_json_put(j, key, json_true());
 }
 
 static bool put_parameters(json_t *j, const struct dc_parameters *p)
 {
-    return put_pool(j, p->pool) &&
-           (!p->size_step ||
-            dc_json_put(j, "sizeStep", json_integer((json_int_t)p->size_step))) &&
-           (!p->directory[0] || dc_json_put(j, "directory", json_string(p->directory))) &&
-           (p->restores != DC_RESTORES_LOSSY || dc_json_put(j, "lossy", json_true())) &&
-           (p->restores != DC_RESTORES_ARCHIVE || dc_json_put(j, "fromArchive", json_true())) &&
-           (!p->view_of[0] || dc_json_put(j, "viewOf", json_string(p->view_of))) &&
-           (!p->reports_used_size || dc_json_put(j, "reportsUsedSize", json_true())) &&
-           (!p->snapshot_limit ||
-            dc_json_put(j, "snapshotLimit", json_integer((json_int_t)p->snapshot_limit))) &&
-           (!p->parent[0] || dc_json_put(j, "parent", json_string(p->parent))) &&
-           (!p->no_snapshots || dc_json_put(j, "noSnapshots", json_true())) &&
-           (!p->fails_read_only || dc_json_put(j, "failsReadOnly", json_true()));
+    put_number(j, "sizeStep", (int64_t)p->size_step);
+    put_flag(j, "lossy", p->restores == DC_RESTORES_LOSSY);
+    put_flag(j, "fromArchive", p->restores == DC_RESTORES_ARCHIVE);
+    put_flag(j, "reportsUsedSize", p->reports_used_size);
+    put_number(j, "snapshotLimit", (int64_t)p->snapshot_limit);
+    put_flag(j, "noSnapshots", p->no_snapshots);
+    put_flag(j, "failsReadOnly", p->fails_read_only);
+    return put_text(j, "pool", p->pool) && put_text(j, "directory", p->directory) &&
+           put_text(j, "viewOf", p->view_of) && put_text(j, "parent", p->parent);
 }
 
 static void read_parameters(const json_t *j, struct dc_parameters *ret)
@@ -103,21 +118,15 @@ static void read_parameters(const json_t *j, struct dc_parameters *ret)
     ret->fails_read_only = dc_json_bool(j, "failsReadOnly");
 }
 
-static bool put_number(json_t *j, const char *key, int64_t number)
-{
-    return number == 0 || dc_json_put(j, key, json_integer(number));
-}
-
 static bool put_network_disk(json_t *j, const struct dc_volume *v)
 {
     for (size_t i = 0; i < DC_DELAYS; i++)
-        if (!put_number(j, dc_delay_names[i], (int64_t)v->parameters.delay_ms[i]))
-            return false;
-    return (!v->parameters.single_node || dc_json_put(j, "singleNode", json_true())) &&
-           (!v->parameters.owns_snapshots || dc_json_put(j, "ownsSnapshots", json_true())) &&
-           (!v->zone[0] || dc_json_put(j, "zone", json_string(v->zone))) &&
-           (!v->lost_source || dc_json_put(j, "lostSource", json_true())) &&
-           put_number(j, "restoredMs", v->restored_ms);
+        put_number(j, dc_delay_names[i], (int64_t)v->parameters.delay_ms[i]);
+    put_flag(j, "singleNode", v->parameters.single_node);
+    put_flag(j, "ownsSnapshots", v->parameters.owns_snapshots);
+    put_flag(j, "lostSource", v->lost_source);
+    put_number(j, "restoredMs", v->restored_ms);
+    return put_text(j, "zone", v->zone);
 }
 
 static void read_network_disk(const json_t *j, struct dc_volume *v)
@@ -199,10 +208,11 @@ char *dc_snapshot_encode(const struct dc_snapshot *s)
                   "capacity", (json_int_t)s->capacity, "takenNs", (json_int_t)s->taken_ns, "fs",
                   s->fs, "formatting", s->formatting);
 
-    return j && put_pool(j, s->pool) && put_number(j, "readyMs", s->ready_ms) &&
-                   put_number(j, "usedBytes", s->used_bytes)
-               ? dc_json_text(j)
-               : NULL;
+    if (!j || !put_text(j, "pool", s->pool))
+        return NULL;
+    put_number(j, "readyMs", s->ready_ms);
+    put_number(j, "usedBytes", s->used_bytes);
+    return dc_json_text(j);
 }
 
 int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err)
@@ -301,15 +311,9 @@ int dc_locations_add(struct dc_locations *p, const struct dc_csi_location *place
     if (p->n >= DC_LOCATIONS_MAX)
         return dc_fail(err, DC_EXHAUSTED, 0, "the volume has %d targets on this node already",
                        DC_LOCATIONS_MAX);
-    struct dc_csi_location *grown = realloc(p->published, (p->n + 1) * sizeof *grown);
-    if (!grown)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record a target");
-    p->published = grown;
-    grown[p->n] = *place;
-    grown[p->n].path = strdup(place->path);
-    if (!grown[p->n].path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "record a target");
-    p->n++;
+    p->published = dc_xreallocarray(p->published, p->n + 1, sizeof *p->published);
+    p->published[p->n] = *place;
+    p->published[p->n++].path = dc_xstrdup(place->path);
     return 0;
 }
 
@@ -323,20 +327,16 @@ void dc_locations_drop(struct dc_locations *p, const char *path)
     *place = p->published[--p->n];
 }
 
-int dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place,
-                       struct dc_err *err)
+void dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place)
 {
     struct dc_csi_location copy = {0};
 
     if (place) {
         copy = *place;
-        copy.path = strdup(place->path);
-        if (!copy.path)
-            return dc_fail(err, DC_NO_MEMORY, 0, "record a staging path");
+        copy.path = dc_xstrdup(place->path);
     }
     clear_location(&p->staged);
     p->staged = copy;
-    return 0;
 }
 
 static json_t *encode_location(const struct dc_csi_location *place)
@@ -384,9 +384,11 @@ static int read_locations(const json_t *j, struct dc_locations *p, struct dc_err
     struct dc_csi_location place;
     size_t i;
 
-    if (staged &&
-        (read_location(staged, &place, err) != 0 || dc_locations_stage(p, &place, err) != 0))
-        return -1;
+    if (staged) {
+        if (read_location(staged, &place, err) != 0)
+            return -1;
+        dc_locations_stage(p, &place);
+    }
     json_array_foreach (json_object_get(j, "published"), i, item)
         if (read_location(item, &place, err) != 0 || dc_locations_add(p, &place, err) != 0)
             return -1;

@@ -53,7 +53,13 @@ bool dc_volume_id_ok(const char *id);
 /* Returns true if `id` is `prefix` followed by 32 hex digits. */
 bool dc_id_ok(const char *prefix, const char *id);
 
-char *dc_volume_encode(const struct dc_volume *v); /* NULL if out of memory. */
+/*
+ * Each encode function returns NULL if a text is not valid UTF-8. This function reports that,
+ * with DC_BAD_INPUT.
+ */
+int dc_record_fail_encoding(const char *what, const char *id, struct dc_err *err);
+
+char *dc_volume_encode(const struct dc_volume *v);
 int dc_volume_decode(const char *text, struct dc_volume *ret, struct dc_err *err);
 
 struct dc_snapshot {
@@ -76,7 +82,7 @@ int dc_snapshot_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err)
 int dc_member_id(const char *group, const char *volume, char ret[DC_VOLUME_ID],
                  struct dc_err *err);
 
-char *dc_snapshot_encode(const struct dc_snapshot *s); /* NULL if out of memory. */
+char *dc_snapshot_encode(const struct dc_snapshot *s);
 int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err);
 
 /* A group snapshot: snapshots of several volumes at the same point in time. */
@@ -91,7 +97,7 @@ struct dc_group {
 };
 
 int dc_group_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err);
-char *dc_group_encode(const struct dc_group *g); /* NULL if out of memory. */
+char *dc_group_encode(const struct dc_group *g);
 int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err);
 
 struct dc_csi_location {
@@ -123,8 +129,7 @@ int dc_locations_add(struct dc_locations *p, const struct dc_csi_location *place
                      struct dc_err *err);
 void dc_locations_drop(struct dc_locations *p, const char *path);
 /* Sets the staging location to a copy of `place`, or clears it if `place` is NULL. */
-int dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place,
-                       struct dc_err *err);
+void dc_locations_stage(struct dc_locations *p, const struct dc_csi_location *place);
 
 char *dc_locations_encode(const struct dc_locations *p, const char *boot_id);
 /* Decodes places.json. The result is empty if the record is from an earlier boot. */

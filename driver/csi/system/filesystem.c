@@ -106,7 +106,7 @@ static int run_program(char *const argv[], int device, int lock, int worst, stru
     pid_t pid;
 
     if (pipe2(ends, O_CLOEXEC) != 0)
-        return dc_fail(err, DC_NO_MEMORY, errno, "pipe for %s", argv[0]);
+        return dc_fail(err, DC_EXHAUSTED, errno, "pipe for %s", argv[0]);
     dc_autoclose int in = ends[0];
     int rc = spawn_program(argv, ends[1], device, lock, &pid, err);
     (void)close(ends[1]);

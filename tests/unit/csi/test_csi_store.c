@@ -187,7 +187,7 @@ TEST_WITH(mount_locations_are_saved_and_loaded, bench_open, bench_close)
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
     assert_int_equal(dc_store_load_locations(b->store, v.id, &got, &b->err), 0);
     assert_null(got.staged.path);
-    assert_int_equal(dc_locations_stage(&p, &place, &b->err), 0);
+    dc_locations_stage(&p, &place);
     assert_int_equal(dc_store_save_locations(b->store, v.id, &p, &b->err), 0);
     assert_int_equal(dc_store_load_locations(b->store, v.id, &got, &b->err), 0);
     assert_string_equal(got.staged.path, "/stage");

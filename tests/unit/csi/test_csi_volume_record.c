@@ -199,7 +199,7 @@ TEST(mount_locations_are_added_and_dropped)
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
-    assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
+    dc_locations_stage(&p, &staged);
     assert_int_equal(dc_locations_add(&p, &one, &err), 0);
     assert_int_equal(dc_locations_add(&p, &two, &err), 0);
     dc_autofree char *text = dc_locations_encode(&p, "boot-1");
@@ -217,7 +217,7 @@ TEST(mount_locations_are_added_and_dropped)
     dc_locations_drop(&got, "/none");
     assert_int_equal(got.n, 1);
     assert_null(dc_locations_at(&got, "/one"));
-    assert_int_equal(dc_locations_stage(&got, NULL, &err), 0);
+    dc_locations_stage(&got, NULL);
     assert_null(got.staged.path);
 }
 
@@ -228,7 +228,7 @@ TEST(mount_locations_of_another_boot_are_ignored)
     dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
-    assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
+    dc_locations_stage(&p, &staged);
     dc_autofree char *text = dc_locations_encode(&p, "boot-1");
     assert_int_equal(dc_locations_decode(text, "boot-2", &got, &err), 0);
     assert_null(got.staged.path);
