@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/hex.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
@@ -44,16 +45,14 @@ static void chunk_unref(void *arg)
         free(c);
 }
 
-/* Ensures that `p` has a buffer that gRPC is not using. Returns false if out of memory. */
-static bool renew_piece(struct dc_gw_piece *p)
+/* Ensures that `p` has a buffer that gRPC is not using. */
+static void renew_piece(struct dc_gw_piece *p)
 {
     if (p->chunk && atomic_load(&p->chunk->refs) == 1)
-        return true;
+        return;
     chunk_unref(p->chunk);
-    p->chunk = malloc(sizeof *p->chunk);
-    if (p->chunk)
-        atomic_init(&p->chunk->refs, 1);
-    return p->chunk;
+    p->chunk = dc_xmalloc(sizeof *p->chunk);
+    atomic_init(&p->chunk->refs, 1);
 }
 
 static char *get_piece_data(struct dc_gw_piece *p)
@@ -530,8 +529,10 @@ char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret)
 {
     struct dc_gw_piece *p = &s->piece[s->filling];
 
+    if (p->len == 0)
+        renew_piece(p);
     *ret = DC_GW_CHUNK - p->len;
-    return p->len > 0 || renew_piece(p) ? get_piece_data(p) + p->len : NULL;
+    return get_piece_data(p) + p->len;
 }
 
 int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,

@@ -88,10 +88,7 @@ void dc_gw_sender_close(struct dc_gw_sender *s);
  */
 int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t total,
                        struct dc_err *err);
-/*
- * Returns the buffer for the client's next data, with its size in `*ret`. NULL if out of
- * memory.
- */
+/* Returns the buffer for the client's next data, with its size in `*ret`. */
 char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret);
 /* Commits `len` bytes written to the buffer. Sends it if it is full or `soon` is set. */
 int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,

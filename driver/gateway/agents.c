@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "base/crypto/signed_token.h"
+#include "base/system/required_memory.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
@@ -58,19 +59,16 @@ struct agent_query {
     struct dc_rpc_async *call;
 };
 
-int dc_gw_agents_new(const struct dc_opt_list *names, const char *workers, const char *tls_dir,
-                     struct dc_gw_agents **ret, struct dc_err *err)
+struct dc_gw_agents *dc_gw_agents_new(const struct dc_opt_list *names, const char *workers,
+                                      const char *tls_dir)
 {
-    struct dc_gw_agents *all = calloc(1, sizeof *all);
+    struct dc_gw_agents *all = dc_xcalloc(1, sizeof *all);
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "agents");
     all->names = names;
     all->workers = workers;
     all->tls_dir = tls_dir;
     pthread_mutex_init(&all->lock, NULL);
-    *ret = all;
-    return 0;
+    return all;
 }
 
 static void agent_free(struct dc_gw_agent *a)
@@ -135,9 +133,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
         return dc_fail(err, DC_EXHAUSTED, 0, "more than %d agents", AGENTS_MAX);
     if (strlen(target) >= TARGET_SIZE || strlen(host) >= HOST_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0, "the address or the name of an agent is too long");
-    a = calloc(1, sizeof *a);
-    if (!a)
-        return dc_fail(err, DC_NO_MEMORY, 0, "agent %s", target);
+    a = dc_xcalloc(1, sizeof *a);
     (void)snprintf(a->target, sizeof a->target, "%s", target);
     if (dc_rpc_client_new(target, &tls, &a->rpc, err) != 0) {
         free(a);
@@ -323,10 +319,8 @@ static void query_unref(struct upload_query *q)
 
 static struct upload_query *query_new(void)
 {
-    struct upload_query *q = calloc(1, sizeof *q);
+    struct upload_query *q = dc_xcalloc(1, sizeof *q);
 
-    if (!q)
-        return NULL;
     dc_monitor_init(&q->monitor);
     q->refs = 1;
     return q;
@@ -368,19 +362,16 @@ static void on_done(void *arg, const struct dc_err *err)
 static void ask_agent(struct upload_query *q, struct dc_gw_agent *agent,
                       const Decant__V1alpha1__FindUploadRequest *req)
 {
-    struct agent_query *a = calloc(1, sizeof *a);
+    struct agent_query *a = dc_xcalloc(1, sizeof *a);
     const struct dc_rpc_events events = {
         .message = on_state, .done = on_done, .arg = a, .unary = true};
     struct dc_rpc_async *call = NULL;
     struct dc_err err = {0};
 
     dc_monitor_lock(&q->monitor);
-    q->pending += a != NULL;
-    q->refs += a != NULL;
-    q->n_failed += a == NULL;
+    q->pending++;
+    q->refs++;
     dc_monitor_unlock(&q->monitor);
-    if (!a)
-        return;
     *a = (struct agent_query){.q = q, .agent = agent};
     if (dc_rpc_async_start(agent->rpc, &decant__v1alpha1__uploads__descriptor, "FindUpload",
                            &req->base, FIND_MS, &events, &call, &err) != 0) {
@@ -441,8 +432,8 @@ static size_t query_agents(struct dc_gw_agents *all, const struct dc_gw_location
     size_t n = 0;
 
     pthread_mutex_lock(&all->lock);
-    struct dc_gw_agent **asked = calloc(all->n + 1, sizeof(struct dc_gw_agent *));
-    for (struct dc_gw_agent *a = all->first; a && asked; a = a->next)
+    struct dc_gw_agent **asked = dc_xcalloc(all->n, sizeof(struct dc_gw_agent *));
+    for (struct dc_gw_agent *a = all->first; a; a = a->next)
         if (should_query(a, location, host)) {
             a->refs++;
             asked[n++] = a;
@@ -470,12 +461,9 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
                   : resolve_all_agents(all, host, err)) != 0)
         return -1;
     struct upload_query *q = query_new();
-    if (!q)
-        return dc_fail(err, DC_NO_MEMORY, 0, "question");
     size_t n = query_agents(all, location, host, &req, q, &asked);
     await_answers(q);
-    int rc = asked ? take_answer(q, upload, ret, ret_state, err)
-                   : dc_fail(err, DC_NO_MEMORY, 0, "list of agents");
+    int rc = take_answer(q, upload, ret, ret_state, err);
     pthread_mutex_lock(&all->lock);
     while (n-- > 0)
         asked[n]->refs -= rc != 0 || asked[n] != *ret;

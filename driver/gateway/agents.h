@@ -31,8 +31,8 @@ struct dc_gw_agent; /* A connection to one agent. */
 /*
  * All arguments are borrowed. `workers` is the HOST:PORT of the worker pods' Service, or NULL.
  */
-int dc_gw_agents_new(const struct dc_opt_list *names, const char *workers, const char *tls_dir,
-                     struct dc_gw_agents **ret, struct dc_err *err);
+struct dc_gw_agents *dc_gw_agents_new(const struct dc_opt_list *names, const char *workers,
+                                      const char *tls_dir);
 void dc_gw_agents_free(struct dc_gw_agents *all); /* Accepts NULL. */
 
 /*

@@ -19,6 +19,7 @@
 #include <sys/socket.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 
 #define UNREAD_MS         120000 /* Disconnect a client that reads nothing for this long. */
@@ -160,18 +161,19 @@ int dc_gw_relay_start(uint16_t port, size_t most, struct dc_gw_relay **ret, stru
     if (!listen_on(listener, port))
         return dc_fail(err, DC_BAD_INPUT, errno, "listen on [::]:%u", port);
     dc_autoclose int stop = eventfd(0, EFD_CLOEXEC);
-    struct dc_gw_relay *r = stop >= 0 ? calloc(1, sizeof *r) : NULL;
-    if (!r)
-        return dc_fail(err, DC_NO_MEMORY, errno, "relay for IPv6");
+    if (stop < 0)
+        return dc_fail(err, DC_EXHAUSTED, errno, "relay for IPv6");
+    struct dc_gw_relay *r = dc_xcalloc(1, sizeof *r);
     r->listener = dc_steal_fd(&listener);
     r->stop = dc_steal_fd(&stop);
     r->port = port;
     r->max_pairs = most;
-    r->pairs = calloc(most, sizeof *r->pairs);
-    r->polled = calloc(2 * most + 2, sizeof *r->polled);
-    if (!r->pairs || !r->polled || pthread_create(&r->thread, NULL, relay_main, r) != 0) {
+    r->pairs = dc_xcalloc(most, sizeof *r->pairs);
+    r->polled = dc_xcalloc(2 * most + 2, sizeof *r->polled);
+    const int rc = pthread_create(&r->thread, NULL, relay_main, r);
+    if (rc != 0) {
         free_relay(r);
-        return dc_fail(err, DC_NO_MEMORY, 0, "relay for IPv6");
+        return dc_fail(err, DC_EXHAUSTED, rc, "relay for IPv6");
     }
     *ret = r;
     return 0;

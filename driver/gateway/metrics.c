@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "gateway/peer_health.h"
 #include "gateway/resolve.h"
@@ -98,10 +99,8 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
 int dc_gw_metrics_new(const char *endpoint, struct dc_gw_resolver *resolver,
                       struct dc_gw_metrics **ret, struct dc_err *err)
 {
-    struct dc_gw_metrics *m = calloc(1, sizeof *m);
+    struct dc_gw_metrics *m = dc_xcalloc(1, sizeof *m);
 
-    if (!m)
-        return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *m = (struct dc_gw_metrics){
         .resolver = resolver,
         .routes = {{"/metrics", "Prometheus metrics", DC_METRICS_TYPE, write_metrics, m, false},

@@ -5,11 +5,11 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
@@ -101,9 +101,6 @@ int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t
     for (;;) {
         size_t cap;
         char *to = dc_gw_sender_get_buffer(s, &cap);
-
-        if (!to)
-            return dc_fail(err, DC_NO_MEMORY, 0, "buffer for an upload");
         int n = dc_gw_read_body(r, to, DC_MIN(cap, 64u * 1024));
         if (n > 0 && (uint64_t)n > left)
             return dc_fail(err, DC_BAD_INPUT, 0, "the body is longer than its headers declare");
@@ -262,7 +259,7 @@ void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const 
                                           "reason", reason, "message", text);
         body = j ? dc_json_text(j) : NULL;
     } else {
-        body = dc_asprintf("%s\n", text);
+        body = dc_xasprintf("%s\n", text);
     }
     send_text(r, status, headers, json ? JSON_TYPE : "text/plain; charset=utf-8", body);
 }

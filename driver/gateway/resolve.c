@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
@@ -128,10 +129,8 @@ static void *resolver_main(void *arg)
 int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
                        struct dc_gw_resolver **ret, struct dc_err *err)
 {
-    struct dc_gw_resolver *l = calloc(1, sizeof *l);
+    struct dc_gw_resolver *l = dc_xcalloc(1, sizeof *l);
 
-    if (!l)
-        return dc_fail(err, DC_NO_MEMORY, 0, "lookout");
     *l = (struct dc_gw_resolver){.names = *names, .workers = workers, .refs = 2};
     (void)dc_fail(&l->why, DC_UNAVAILABLE, 0,
                   "the agents' DNS names are still being looked up");
@@ -140,7 +139,7 @@ int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
     if (rc != 0) {
         l->refs = 1;
         unref_resolver(l);
-        return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for DNS lookups");
+        return dc_fail(err, DC_EXHAUSTED, rc, "start a thread for DNS lookups");
     }
     *ret = l;
     return 0;

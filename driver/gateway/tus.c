@@ -15,11 +15,11 @@
 #include <openssl/evp.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/hex.h"
 #include "decant/cleanup.h"
 #include "gateway/request.h"
@@ -149,8 +149,6 @@ static int forward_chunk(struct dc_gw_sender *s, const char *data, size_t len,
         char *to = dc_gw_sender_get_buffer(s, &cap);
         size_t n = DC_MIN(cap, len - done);
 
-        if (!to)
-            return dc_fail(err, DC_NO_MEMORY, 0, "buffer for an upload");
         memcpy(to, data + done, n);
         if (dc_gw_sender_commit_buffer(s, n, false, err) != 0)
             return -1;
@@ -182,10 +180,8 @@ static enum checksum_result verify_and_forward_chunk(struct dc_gw_request *r,
                       (unsigned long long)CHECKED_MAX);
         return CHECKED_FAILED;
     }
-    dc_autofree char *data = malloc((size_t)length + 1);
-    if (!data)
-        (void)dc_fail(err, DC_EXHAUSTED, 0, "no memory for the chunk; try again");
-    if (!data || dc_digest_new(algorithm, &d, err) != 0 ||
+    dc_autofree char *data = dc_xmalloc((size_t)length);
+    if (dc_digest_new(algorithm, &d, err) != 0 ||
         read_chunk(r, data, (size_t)length, err) != 0 ||
         dc_digest_add(d, data, (size_t)length, err) != 0 || dc_digest_finish(d, is, err) != 0)
         return CHECKED_FAILED;

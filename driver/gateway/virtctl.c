@@ -45,10 +45,6 @@ static int on_value(const char *key, const char *value, size_t len, void *arg)
         char *to = dc_gw_sender_get_buffer(f->s, &cap);
         size_t n = DC_MIN(cap, len - done);
 
-        if (!to)
-            (void)dc_fail(&f->err, DC_NO_MEMORY, 0, "buffer for an upload");
-        if (!to)
-            return MG_FORM_FIELD_HANDLE_ABORT;
         memcpy(to, value + done, n);
         if (dc_gw_sender_commit_buffer(f->s, n, false, &f->err) != 0)
             return MG_FORM_FIELD_HANDLE_ABORT;

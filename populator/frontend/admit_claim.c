@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
-#include "base/text/buf.h"
 #include "kube/patch.h"
 #include "profiles/profiles.h"
 #include "spec/spec.h"
@@ -41,12 +41,14 @@ static bool add_patch(json_t *response, struct dc_kube_patch *p)
     dc_autojson json_t *ops = NULL;
     struct dc_err ignored = {0};
 
-    (void)dc_kube_patch_take(p, &ops, &ignored);
+    if (dc_kube_patch_take(p, &ops, &ignored) != 0)
+        return false;
     dc_autofree char *text = dc_json_text(ops);
-    dc_autofree char *coded = text ? dc_base64_encode(text, strlen(text)) : NULL;
+    dc_autofree char *coded = dc_xcheck(dc_base64_encode(text, strlen(text)));
 
-    return coded && dc_json_put(response, "patch", json_string(coded)) &&
-           dc_json_put(response, "patchType", json_string("JSONPatch"));
+    (void)dc_json_put(response, "patch", json_string(coded));
+    (void)dc_json_put(response, "patchType", json_string("JSONPatch"));
+    return true;
 }
 
 static json_t *build_admission_review(json_t *response)
@@ -182,9 +184,9 @@ static json_t *describe_refusal(const json_t *claim, enum claim_category target)
                        "the image to import");
 }
 
-static bool add_refusal(json_t *response, const json_t *claim, enum claim_category target)
+static void add_refusal(json_t *response, const json_t *claim, enum claim_category target)
 {
-    return dc_json_put(
+    (void)dc_json_put(
         response, "status",
         json_pack("{si so}", "code", 422, "message", describe_refusal(claim, target)));
 }
@@ -200,8 +202,9 @@ json_t *dc_gw_admit_claim(const json_t *review)
 
     if (!response)
         return NULL;
-    if (refused ? !add_refusal(response, claim, target)
-                : target != OTHER && !add_source(response, claim, target, uid))
+    if (refused)
+        add_refusal(response, claim, target);
+    else if (target != OTHER && !add_source(response, claim, target, uid))
         return NULL;
     return build_admission_review(response);
 }
@@ -219,8 +222,8 @@ struct object_cache {
 static const json_t *get_object(void *arg, enum dc_kube_kind kind, const char *name)
 {
     struct object_cache *r = arg;
-    dc_autofree char *key = dc_asprintf("%d/%s", (int)kind, name ? name : "");
-    json_t *object = key ? json_object_get(r->objects, key) : NULL;
+    dc_autofree char *key = dc_xasprintf("%d/%s", (int)kind, name ? name : "");
+    json_t *object = json_object_get(r->objects, key);
 
     if (r->err.kind != DC_OK || (name && !name[0]))
         return NULL;
@@ -228,10 +231,8 @@ static const json_t *get_object(void *arg, enum dc_kube_kind kind, const char *n
         return json_is_null(object) ? NULL : object;
     if (r->read_object(r->arg, kind, name, &object, &r->err) != 0)
         return NULL;
-    if (json_object_set_new(r->objects, key, object ? object : json_null()) == 0)
-        return object;
-    (void)dc_fail(&r->err, DC_NO_MEMORY, 0, "StorageProfile");
-    return NULL;
+    (void)dc_json_put(r->objects, key, object ? object : json_null());
+    return object;
 }
 
 /*
@@ -297,10 +298,10 @@ static bool add_storage(json_t *response, const json_t *claim, const json_t *wan
     return !changes || add_patch(response, &p);
 }
 
-static bool add_warning(json_t *response, const char *why)
+static void add_warning(json_t *response, const char *why)
 {
-    return dc_json_put(response, "warnings",
-                       json_pack("[s+]", "the label " LABEL_PROFILE " has no effect: ", why));
+    (void)dc_json_put(response, "warnings",
+                      json_pack("[s+]", "the label " LABEL_PROFILE " has no effect: ", why));
 }
 
 static bool add_profile(json_t *response, const json_t *claim, struct object_cache *r)
@@ -313,10 +314,12 @@ static bool add_profile(json_t *response, const json_t *claim, struct object_cac
     if (dc_json_text_is(config, "spec.webhookPvcRendering", "Disabled"))
         return true;
     const struct dc_dv_defaults defaults = {.storage = dc_dv_find_storage(get_object, r, dv)};
-    if (r->err.kind != DC_OK)
-        return add_warning(response, r->err.msg);
-    if (!defaults.storage.class)
-        return add_warning(response, "the PVC has no StorageClass, or it does not exist");
+    if (r->err.kind != DC_OK || !defaults.storage.class) {
+        add_warning(response, r->err.kind != DC_OK
+                                  ? r->err.msg
+                                  : "the PVC has no StorageClass, or it does not exist");
+        return true;
+    }
     dc_autojson json_t *wanted = dc_dv_storage_spec_make(dv, &defaults);
     return wanted && add_storage(response, claim, wanted);
 }

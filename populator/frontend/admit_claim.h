@@ -4,7 +4,7 @@
  * themselves. The paths match deploy/cdi/virtctl/webhook.yaml.
  *
  * Each function returns the response to an admission.k8s.io/v1 AdmissionReview, or NULL if the
- * review is invalid or memory is short.
+ * review is invalid.
  */
 #pragma once
 #include "base/text/json.h"

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -58,10 +59,8 @@ static void *run_loop_thread(void *arg)
 int dc_gw_api_client_new(const char *kubeconfig, struct dc_gw_api_client **ret,
                          struct dc_err *err)
 {
-    struct dc_gw_api_client *r = calloc(1, sizeof *r);
+    struct dc_gw_api_client *r = dc_xcalloc(1, sizeof *r);
 
-    if (!r)
-        return dc_fail(err, DC_NO_MEMORY, 0, "client of the API server");
     dc_monitor_init(&r->monitor);
     if (dc_kube_config_load(kubeconfig, NULL, &r->config, err) != 0 ||
         dc_loop_new(&r->loop, err) != 0 ||
@@ -72,7 +71,7 @@ int dc_gw_api_client_new(const char *kubeconfig, struct dc_gw_api_client **ret,
     int rc = pthread_create(&r->thread, NULL, run_loop_thread, r);
     if (rc != 0) {
         dc_gw_api_client_free(r);
-        return dc_fail(err, DC_NO_MEMORY, rc, "thread for the API server");
+        return dc_fail(err, DC_EXHAUSTED, rc, "thread for the API server");
     }
     r->runs = true;
     *ret = r;
@@ -182,7 +181,7 @@ static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, j
                                      .timeout_ms = CALL_TIMEOUT_MS}};
 
     if (!question) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "review");
+        (void)dc_fail(err, DC_BAD_INPUT, 0, "the token or a name is not valid UTF-8");
         return NULL;
     }
     await_answer(&a);
@@ -218,7 +217,7 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
                                const char *upload, struct dc_err *err)
 {
     const char *slash = strchr(upload, '/');
-    dc_autofree char *ns = slash ? strndup(upload, (size_t)(slash - upload)) : NULL;
+    dc_autofree char *ns = slash ? dc_xstrndup(upload, (size_t)(slash - upload)) : NULL;
 
     if (!ns) {
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: expected namespace/name", upload);
@@ -251,7 +250,7 @@ enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_ki
                                      const char *object, json_t **ret, struct dc_err *err)
 {
     const char *slash = strchr(object, '/');
-    dc_autofree char *ns = slash ? strndup(object, (size_t)(slash - object)) : NULL;
+    dc_autofree char *ns = slash ? dc_xstrndup(object, (size_t)(slash - object)) : NULL;
     struct api_call a = {.r = r,
                          .work.run = start_call,
                          .answer = DC_KUBE_UNKNOWN,

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
@@ -120,9 +121,9 @@ static bool may_create(struct dc_gw_request *r, const json_t *user, const char *
 {
     const struct dc_gw_permission right = {
         .verb = "create", .group = GROUP, .version = VERSION, .resource = RESOURCE, .ns = ns};
-    dc_autofree char *message = dc_asprintf("%s is not allowed to create " RESOURCE "." GROUP
-                                            " in namespace %s; ask for the role edit there",
-                                            dc_json_text_or_empty(user, "username"), ns);
+    dc_autofree char *message = dc_xasprintf("%s is not allowed to create " RESOURCE "." GROUP
+                                             " in namespace %s; ask for the role edit there",
+                                             dc_json_text_or_empty(user, "username"), ns);
     struct dc_err err = {0};
 
     switch (dc_gw_check_permission(dc_gw_server_of(r)->api_client, user, &right, &err)) {
@@ -130,7 +131,7 @@ static bool may_create(struct dc_gw_request *r, const json_t *user, const char *
         return true;
     case DC_GW_REVIEW_NO:
     case DC_GW_REVIEW_UNKNOWN:
-        reply_status(r, 403, "Forbidden", message ? message : "");
+        reply_status(r, 403, "Forbidden", message);
         return false;
     case DC_GW_REVIEW_FAILED:
         reply_status(r, 500, "InternalError", err.msg);
@@ -166,8 +167,8 @@ static void create_token(struct dc_gw_request *r, const char *ns)
     if (!request)
         return;
     const char *name = dc_json_text_or_empty(request, "spec.pvcName");
-    dc_autofree char *claim = dc_asprintf("%s/%s", ns, name);
-    if (!claim || !dc_gw_is_name(name, strlen(name))) {
+    dc_autofree char *claim = dc_xasprintf("%s/%s", ns, name);
+    if (!dc_gw_is_name(name, strlen(name))) {
         reply_status(r, 422, "Invalid", "spec.pvcName: expected the name of a PVC");
         return;
     }
@@ -210,10 +211,10 @@ static void await_deleted_datavolume(struct dc_gw_api_client *client, const json
     const struct timespec pause = {.tv_nsec = RELEASE_POLL_MS * DC_NS_PER_MS};
     const uint64_t end_ns = dc_clock_ns() + RELEASE_MS * DC_NS_PER_MS;
     dc_autofree char *name =
-        dc_asprintf("%s/%s", dc_json_text_or_empty(review, "request.namespace"),
-                    dc_json_text_or_empty(review, "request.name"));
+        dc_xasprintf("%s/%s", dc_json_text_or_empty(review, "request.namespace"),
+                     dc_json_text_or_empty(review, "request.name"));
 
-    while (client && name && is_being_released(client, name) && dc_clock_ns() < end_ns)
+    while (client && is_being_released(client, name) && dc_clock_ns() < end_ns)
         (void)nanosleep(&pause, NULL);
 }
 

@@ -48,7 +48,7 @@ int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
     dc_autofree char *text = dc_json_text(claims);
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the name of the PVC is not valid UTF-8");
     return dc_signed_token_create_from_dir(tls_dir, text, ret, err);
 }
 

@@ -134,5 +134,5 @@ int dc_gw_front_proxy_user(const json_t *config, X509 *cert, const struct mg_hea
                      json_array_get(uids, 0), "groups",
                      collect_values(config, "requestheader-group-headers", &h), "extra",
                      collect_extra(config, &h));
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "user");
+    return 0;
 }

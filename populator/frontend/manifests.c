@@ -51,12 +51,15 @@ static bool add_item(const struct manifests *m, json_t *item)
     return json_array_append_new(m->items, item) == 0;
 }
 
-static bool add_secret(const struct manifests *m)
+static int add_secret(const struct manifests *m, struct dc_err *err)
 {
-    return add_item(m, json_pack("{ss ss s{so} ss s{so}}", "apiVersion", "v1", "kind", "Secret",
-                                 "metadata", "name", format_object_name("header-secret-", m),
-                                 "type", "Opaque", "stringData", "token",
-                                 json_sprintf("%s: %s", DC_GW_EXPORT_TOKEN, m->token)));
+    json_t *secret =
+        json_pack("{ss ss s{so} ss s{so}}", "apiVersion", "v1", "kind", "Secret", "metadata",
+                  "name", format_object_name("header-secret-", m), "type", "Opaque",
+                  "stringData", "token", json_sprintf("%s: %s", DC_GW_EXPORT_TOKEN, m->token));
+
+    return add_item(m, secret) ? 0
+                               : dc_fail(err, DC_BAD_INPUT, 0, "the token is not valid UTF-8");
 }
 
 /* --- Volumes --- */
@@ -133,7 +136,8 @@ static int add_volume(struct manifests *m, const json_t *link, const json_t *vol
     *ret_status = 500;
     return add_import(m, link, name, url, reader.digest, tree)
                ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+               : dc_fail(err, DC_INTERNAL, 0, "the checksum of volume %s is not valid UTF-8",
+                         name);
 }
 
 /*
@@ -197,9 +201,9 @@ static bool add_definitions(const struct manifests *m, const json_t *link)
                                             dc_json_text_or_empty(object, "metadata.name"));
         const json_t *format = json_array_get(json_object_get(volume, "formats"), 0);
 
-        if (!dc_claim_fit_disk(object, dc_json_int(format, "size")) ||
-            json_array_append(m->items, object) != 0)
+        if (!dc_claim_fit_disk(object, dc_json_int(format, "size")))
             return false;
+        (void)json_array_append(m->items, object);
     }
     return true;
 }
@@ -213,14 +217,18 @@ static int add_all_manifests(struct manifests *m, const json_t *link, int *ret_s
 
     if (await_volumes(m, link, ret_status, err) != 0)
         return -1;
-    if ((!ca[0] ||
-         add_item(m, json_pack("{ss ss s{so} s{ss}}", "apiVersion", "v1", "kind", "ConfigMap",
-                               "metadata", "name", format_object_name("export-ca-cm-", m),
-                               "data", "ca.pem", ca))) &&
-        add_secret(m) && add_definitions(m, link))
-        return 0;
+    if (ca[0])
+        (void)json_array_append_new(
+            m->items, json_pack("{ss ss s{so} s{ss}}", "apiVersion", "v1", "kind", "ConfigMap",
+                                "metadata", "name", format_object_name("export-ca-cm-", m),
+                                "data", "ca.pem", ca));
     *ret_status = 500;
-    return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (add_secret(m, err) != 0)
+        return -1;
+    return add_definitions(m, link)
+               ? 0
+               : dc_fail(err, DC_INTERNAL, 0,
+                         "a PVC in status.definitions requests no storage");
 }
 
 /* Adds only the Secret, after an agent has verified the token. */
@@ -235,7 +243,7 @@ static int add_only_secret(struct manifests *m, const json_t *link, int *ret_sta
                   dc_json_text_or_empty(format, "format"), ret_status, err) != 0)
         return -1;
     *ret_status = 500;
-    return add_secret(m) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    return add_secret(m, err);
 }
 
 static int collect_items(struct manifests *m, int *ret_status, struct dc_err *err)
@@ -273,7 +281,7 @@ static char *write_list(json_t *items)
     dc_autojson json_t *list =
         json_pack("{ss ss sO}", "apiVersion", "v1", "kind", "List", "items", items);
 
-    return list ? json_dumps(list, JSON_INDENT(4)) : NULL;
+    return json_dumps(list, JSON_INDENT(4));
 }
 
 static void wipe_secret(const json_t *items)
@@ -296,7 +304,7 @@ static void answer_manifests(struct manifests *m)
     struct dc_err err = {0};
     int status = 500;
 
-    if (!m->items || collect_items(m, &status, &err) != 0) {
+    if (collect_items(m, &status, &err) != 0) {
         dc_gw_export_refuse(m->r, status, m->scan, &err);
         return;
     }
@@ -304,7 +312,7 @@ static void answer_manifests(struct manifests *m)
     if (text)
         dc_gw_reply_document(m->r, yaml ? YAML : "application/json", text);
     else
-        dc_gw_reply(m->r, 500, "Internal", NULL, "out of memory");
+        dc_gw_reply(m->r, 500, "Internal", NULL, "the manifests are too large");
 }
 
 bool dc_gw_handle_manifests(struct dc_gw_request *r)

@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "base/program/built_features.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "frontend/api_client.h"
@@ -198,9 +198,9 @@ static int on_request(struct mg_connection *conn)
 static const char *find_cert_directory(const struct dc_gw_config *config)
 {
     for (size_t i = 0; i < config->certs.n; i++) {
-        dc_autofree char *path = dc_asprintf("%s/tls.crt", config->certs.item[i]);
+        dc_autofree char *path = dc_xasprintf("%s/tls.crt", config->certs.item[i]);
 
-        if (path && access(path, F_OK) == 0)
+        if (access(path, F_OK) == 0)
             return config->certs.item[i];
     }
     return config->certs.item[0];
@@ -316,17 +316,14 @@ int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
 {
     if (config->api_listen && dc_require_feature(DC_FEATURE_CDI, "--api-listen", err) != 0)
         return -1;
-    struct dc_gw_server *server = calloc(1, sizeof *server);
+    struct dc_gw_server *server = dc_xcalloc(1, sizeof *server);
 
-    if (!server)
-        return dc_fail(err, DC_NO_MEMORY, 0, "gateway");
     server->config = config;
     server->gw.allow_origin = config->allow_origin;
-    if (dc_gw_agents_new(&config->agents, config->workers, config->tls_dir, &server->gw.agents,
-                         err) != 0 ||
-        dc_gw_resolver_new(&config->agents, config->workers, &server->resolver, err) != 0 ||
+    server->gw.agents = dc_gw_agents_new(&config->agents, config->workers, config->tls_dir);
+    server->tls_profile = dc_gw_tls_profile_new();
+    if (dc_gw_resolver_new(&config->agents, config->workers, &server->resolver, err) != 0 ||
         dc_gw_metrics_new(config->http, server->resolver, &server->gw.metrics, err) != 0 ||
-        dc_gw_tls_profile_new(&server->tls_profile, err) != 0 ||
         start_api_client(server, err) != 0 || start_public_listener(server, err) != 0 ||
         (config->api_listen && dc_gw_features.start_api(server, err) != 0)) {
         dc_gw_stop(server);

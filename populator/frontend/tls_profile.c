@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 
@@ -32,15 +33,12 @@ struct dc_gw_tls_profile {
     struct tls_limits limits;
 };
 
-int dc_gw_tls_profile_new(struct dc_gw_tls_profile **ret, struct dc_err *err)
+struct dc_gw_tls_profile *dc_gw_tls_profile_new(void)
 {
-    struct dc_gw_tls_profile *p = calloc(1, sizeof *p);
+    struct dc_gw_tls_profile *p = dc_xcalloc(1, sizeof *p);
 
-    if (!p)
-        return dc_fail(err, DC_NO_MEMORY, 0, "TLS profile");
     pthread_mutex_init(&p->mutex, NULL);
-    *ret = p;
-    return 0;
+    return p;
 }
 
 void dc_gw_tls_profile_free(struct dc_gw_tls_profile *p)
@@ -124,7 +122,7 @@ static int read_custom(const json_t *custom, struct tls_limits *ret, struct dc_e
 
     if (!ctx) {
         ERR_clear_error();
-        return dc_fail(err, DC_NO_MEMORY, 0, "TLS profile");
+        return dc_fail(err, DC_INTERNAL, 0, "OpenSSL cannot create a TLS context");
     }
     json_array_foreach (ciphers, i, name) {
         const char *text = json_is_string(name) ? json_string_value(name) : "";
@@ -172,16 +170,13 @@ int dc_gw_tls_profile_set(struct dc_gw_tls_profile *p, const json_t *spec, struc
 
     if (spec ? json_equal(spec, p->spec) : !p->spec)
         return 0;
-    dc_autojson json_t *copy = json_deep_copy(spec);
-    if (spec && !copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "TLS profile");
     if (read_limits(spec, &limits, err) != 0)
         return -1;
     pthread_mutex_lock(&p->mutex);
     p->limits = limits;
     pthread_mutex_unlock(&p->mutex);
     json_decref(p->spec);
-    p->spec = dc_steal(copy);
+    p->spec = json_deep_copy(spec);
     dc_log(DC_LOG_INFO, "gateway", "the TLS profile has changed",
            {"type", dc_json_text_or_empty(spec, "type")},
            {"oldest", limits.only_tls13 ? "TLS 1.3" : "TLS 1.2"});

@@ -12,7 +12,7 @@
 struct dc_gw_tls_profile;
 
 /* Creates the default profile: TLS 1.2 or newer, with OpenSSL's default ciphers. */
-int dc_gw_tls_profile_new(struct dc_gw_tls_profile **ret, struct dc_err *err);
+struct dc_gw_tls_profile *dc_gw_tls_profile_new(void);
 /* Call after the servers that use the profile have stopped. Accepts NULL. */
 void dc_gw_tls_profile_free(struct dc_gw_tls_profile *p);
 

@@ -70,11 +70,10 @@ TEST(unused_agent_connections_expire)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:1"}, .n = 1};
     static const struct dc_gw_location worker, node = {.agent = "127.0.0.1:3"};
-    struct dc_gw_agents *all;
+    struct dc_gw_agents *all = dc_gw_agents_new(&names, "workers.example:2", "");
     struct dc_gw_agent *held;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_gw_agents_new(&names, "workers.example:2", "", &all, &err), 0);
     assert_int_equal(find_upload(all, NULL, "ns/a"), 2);
     assert_int_equal(find_upload(all, &worker, "ns/b"), 1);
     assert_int_equal(find_upload(all, &node, "ns/c"), 1);
