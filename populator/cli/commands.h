@@ -47,10 +47,7 @@ enum copy_exit cli_complete(const struct dc_tool *tool, const struct cli_setting
  */
 #define CLI_IMAGE_CREATED "created"
 
-/*
- * Return a new array of the DataSources that no DataImportCron manages, or NULL if out of
- * memory.
- */
+/* Return a new array of the DataSources that no DataImportCron manages. */
 json_t *cli_find_unmanaged_datasources(const json_t *crons, const json_t *datasources);
 
 /*
@@ -60,7 +57,7 @@ json_t *cli_find_unmanaged_datasources(const json_t *crons, const json_t *dataso
 void cli_images_table(const struct cli_text *how, const json_t *images, int64_t now_ms,
                       struct dc_buf *out);
 
-/* Return the images as a new object {"items": [...]}, or NULL if out of memory. */
+/* Return the images as a new object {"items": [...]}. */
 json_t *cli_images_json(const json_t *images, int64_t now_ms);
 
 /* --- decant snapshots --- */
@@ -72,7 +69,7 @@ json_t *cli_images_json(const json_t *images, int64_t now_ms);
 void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                          const json_t *exports, int64_t now_ms, struct dc_buf *out);
 
-/* Return the snapshots as a new object {"items": [...]}, or NULL if out of memory. */
+/* Return the snapshots as a new object {"items": [...]}, or NULL if one has no source. */
 json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms);
 
 /* --- decant snapshot, decant restore --- */
@@ -84,13 +81,13 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
 int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err);
 
 /*
- * Return a new WorkloadSnapshot manifest, or NULL if out of memory. `name` defaults to the
- * workload's name plus a timestamp. `source` is borrowed.
+ * Return a new WorkloadSnapshot manifest, or NULL if a name is not valid UTF-8. `name` defaults
+ * to the workload's name plus a timestamp. `source` is borrowed.
  */
 json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source,
                           int64_t now_ms);
 
-/* Return the default restore target of a WorkloadSnapshot, or NULL if out of memory. */
+/* Return the default restore target of a WorkloadSnapshot, or NULL if it has no source. */
 json_t *cli_restore_target(const json_t *snapshot);
 
 struct cli_restore {
@@ -124,6 +121,6 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
 
 /*
  * Return a copy of the export's spec.holds with `backup` added, or removed if `release` is set.
- * Returns NULL if out of memory.
+ * Returns NULL if `backup` is not valid UTF-8.
  */
 json_t *cli_holds_make(const json_t *export, const char *backup, bool release);

@@ -74,8 +74,8 @@ struct search {
     json_t *matches;
 };
 
-/* `export` may be NULL. Returns false if out of memory. */
-static bool add_if_matching(struct search *s, const char *schedule, const json_t *export)
+/* `export` may be NULL. */
+static void add_if_matching(struct search *s, const char *schedule, const json_t *export)
 {
     const char *plain = cli_strip_backup_prefix(s->argument ? s->argument : dc_name(export));
     const char *name = cli_strip_kind(plain, DC_KUBE_WORKLOADSNAPSHOT);
@@ -91,13 +91,13 @@ static bool add_if_matching(struct search *s, const char *schedule, const json_t
         rank = match_source(plain, dc_json_find(s->snapshots, "metadata.name", schedule),
                             s->snapshots);
     if (rank == NO_MATCH || rank < s->best)
-        return true;
+        return;
     if (rank > s->best)
         (void)json_array_clear(s->matches);
     s->best = rank;
-    return json_array_append_new(s->matches, json_pack("{sO* ss ss*}", "export", export,
-                                                       "schedule", schedule, "backup",
-                                                       rank == BACKUP_NAME ? name : NULL)) == 0;
+    (void)json_array_append_new(s->matches, json_pack("{sO* ss ss*}", "export", export,
+                                                      "schedule", schedule, "backup",
+                                                      rank == BACKUP_NAME ? name : NULL));
 }
 
 /* A schedule's export has a temporary child export for the backup that it is storing. */
@@ -109,21 +109,20 @@ static bool stores_backups(const json_t *export)
 
 json_t *cli_match_backups(const char *argument, const json_t *snapshots, const json_t *exports)
 {
-    dc_autojson json_t *matches = json_array();
+    json_t *matches = json_array();
     struct search s = {argument, snapshots, NO_MATCH, matches};
     const json_t *each;
     size_t i;
 
     json_array_foreach (exports, i, each)
-        if (stores_backups(each) &&
-            !add_if_matching(&s, dc_json_text_or_empty(each, "spec.source.name"), each))
-            return NULL;
+        if (stores_backups(each))
+            add_if_matching(&s, dc_json_text_or_empty(each, "spec.source.name"), each);
     if (json_array_size(matches) > 0)
-        return dc_steal(matches);
+        return matches;
     json_array_foreach (snapshots, i, each)
-        if (dc_json_str(each, "spec.schedule") && !add_if_matching(&s, dc_name(each), NULL))
-            return NULL;
-    return dc_steal(matches);
+        if (dc_json_str(each, "spec.schedule"))
+            add_if_matching(&s, dc_name(each), NULL);
+    return matches;
 }
 
 int cli_resolve_backups(struct cli_session *s, const char *argument, json_t **ret,
@@ -138,7 +137,7 @@ int cli_resolve_backups(struct cli_session *s, const char *argument, json_t **re
     if (cli_list(s, &list, &snapshots, err) != DC_KUBE_DONE)
         return -1;
     *ret = cli_match_backups(argument, snapshots, exports);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return 0;
 }
 
 int cli_require_one_match(const json_t *matches, const char *path, const char *kind,

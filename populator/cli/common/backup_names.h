@@ -19,9 +19,9 @@ bool cli_is_backup_reference(const char *argument);
 bool cli_is_export_of_schedule(const json_t *export, const char *schedule);
 
 /*
- * Return a new array of {"export", "schedule", "backup"} with the best matches, or NULL if out
- * of memory. "export" is a VolumeExport, and is absent for a schedule without one. The others
- * are names; "backup" is set only if the argument is one. A NULL argument matches every export.
+ * Return a new array of {"export", "schedule", "backup"} with the best matches. "export" is a
+ * VolumeExport, and is absent for a schedule without one. The others are names; "backup" is set
+ * only if the argument is one. A NULL argument matches every export.
  */
 json_t *cli_match_backups(const char *argument, const json_t *snapshots, const json_t *exports);
 /* Call cli_match_backups() with the objects in the session's namespace. */

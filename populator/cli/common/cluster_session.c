@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/text.h"
 #include "cli/common/missing_kind.h"
@@ -54,7 +55,7 @@ static char *format_kubectl_options(const struct cli_session *s)
     (void)dc_buf_addf(&scope, "-n %s", s->ns);
     add_quoted_option(&scope, "--context", s->settings->context);
     add_quoted_option(&scope, "--kubeconfig", s->settings->kubeconfig);
-    return dc_buf_steal(&scope);
+    return dc_xcheck(dc_buf_steal(&scope));
 }
 
 int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
@@ -67,8 +68,6 @@ int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
         return -1;
     s->ns = settings->ns ? settings->ns : s->config.ns;
     s->kubectl_options = format_kubectl_options(s);
-    if (!s->kubectl_options)
-        return dc_fail(err, DC_NO_MEMORY, 0, "session");
     s->timeout.fire = on_timeout;
     if (settings->timeout_s > 0)
         dc_loop_timer_arm(s->loop, &s->timeout, settings->timeout_s * 1000);
@@ -212,22 +211,17 @@ static void reword_policy_rejection(struct cli_api_call *q)
 
 void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
 {
-    dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
+    dc_autofree struct dc_kube_call **calls = dc_xcalloc(n, sizeof *calls);
     struct dc_err err = {0};
     unsigned waiting = 0;
 
-    for (size_t i = 0; calls && i < n; i++)
+    for (size_t i = 0; i < n; i++)
         start_request(s, &q[i], &waiting, &calls[i]);
-    if (!calls)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "API requests");
     while (waiting > 0 && !s->interrupted && err.kind == DC_OK)
         (void)dc_loop_step(s->loop, -1, &err);
     if (err.kind == DC_OK && s->interrupted)
         (void)dc_fail(&err, DC_CANCELLED, 0, "interrupted");
-    for (size_t i = 0; !calls && i < n; i++)
-        q[i] = (struct cli_api_call){.answer = DC_KUBE_UNKNOWN, .err = err};
-    if (calls)
-        cancel_pending_requests(q, n, calls, &err);
+    cancel_pending_requests(q, n, calls, &err);
     for (size_t i = 0; i < n; i++) {
         cli_explain_missing_kind(s, &q[i]);
         reword_api_error(&q[i]);
@@ -280,14 +274,14 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
     dc_autojson json_t *all = json_array();
     dc_autofree char *page = NULL;
 
-    for (int i = 0; all && i < PAGES_MAX; i++) {
+    for (int i = 0; i < PAGES_MAX; i++) {
         struct cli_api_call q = {.request = *list};
 
         q.request.verb = DC_KUBE_LIST;
         q.request.continue_token = page;
         cli_send_requests(s, &q, 1);
         const char *next = dc_json_str(q.body, "metadata.continue");
-        char *copy = next && *next ? strdup(next) : NULL;
+        char *copy = next && *next ? dc_xstrdup(next) : NULL;
         if (q.answer == DC_KUBE_DONE)
             (void)json_array_extend(all, dc_json_at(q.body, "items"));
         free(page);
@@ -367,7 +361,7 @@ enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
                                             .body = patch};
 
     if (!patch) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", member);
+        (void)cli_fail_invalid_text(err, "an argument");
         return DC_KUBE_UNKNOWN;
     }
     const enum dc_kube_answer answer = cli_send_request(s, &request, &changed, err);
@@ -383,8 +377,8 @@ int cli_print_result(unsigned output, const char *name, const char *message, str
 {
     if (output == CLI_OUTPUT_JSON)
         return cli_print_json(json_pack("{ss* ss}", "name", name, "message", message), err);
-    dc_autofree char *line = dc_asprintf("%s\n", message);
-    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "result");
+    dc_autofree char *line = dc_xasprintf("%s\n", message);
+    return cli_print(line, err);
 }
 
 bool cli_find_front_class(struct cli_session *s, const char *class,

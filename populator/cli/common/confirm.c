@@ -67,16 +67,15 @@ int cli_check_accepted_losses(const struct cli_settings *s, struct dc_err *err)
     return get_accepted_losses(s, 0, &(unsigned){0}, err);
 }
 
-int cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
-                            json_t *spec, struct dc_err *err)
+void cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
+                             json_t *spec)
 {
     const json_t *stored = json_object_get(stored_spec, "acceptedLosses");
-    unsigned losses;
+    unsigned losses = dc_losses_from_json(stored);
 
-    if (get_accepted_losses(s, dc_losses_from_json(stored), &losses, err) != 0)
-        return -1;
-    if (losses == dc_losses_from_json(stored) ||
-        dc_json_put(spec, "acceptedLosses", losses ? dc_losses_to_json(losses) : json_null()))
-        return 0;
-    return dc_fail(err, DC_NO_MEMORY, 0, "--accept-loss");
+    /* cli_run_command() has checked the option. */
+    (void)get_accepted_losses(s, losses, &losses, &(struct dc_err){0});
+    if (losses != dc_losses_from_json(stored))
+        (void)dc_json_put(spec, "acceptedLosses",
+                          losses ? dc_losses_to_json(losses) : json_null());
 }

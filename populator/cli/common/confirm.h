@@ -16,9 +16,9 @@ int cli_confirm(const struct cli_settings *s, const char *consequence, struct dc
  */
 int cli_check_accepted_losses(const struct cli_settings *s, struct dc_err *err);
 /*
- * Check --accept-loss, and set acceptedLosses in `spec`, which is a new spec if `stored_spec`
- * is NULL, and otherwise a merge patch for it. The stored losses stay, unless the option
- * contains "none". Does nothing if that changes nothing.
+ * Apply --accept-loss to acceptedLosses in `spec`, which is a new spec if `stored_spec` is
+ * NULL, and otherwise a merge patch for it. The stored losses stay, unless the option contains
+ * "none". Does nothing if that changes nothing.
  */
-int cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
-                            json_t *spec, struct dc_err *err);
+void cli_set_accepted_losses(const struct cli_settings *s, const json_t *stored_spec,
+                             json_t *spec);

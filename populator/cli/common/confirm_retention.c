@@ -6,6 +6,7 @@
 
 #include "cli/common/confirm.h"
 #include "copy/report.h"
+#include "kube/object.h"
 #include "schedules/retention_change.h"
 
 /* Without retention, the status lists only this many backups. */
@@ -47,15 +48,17 @@ int cli_confirm_retention(const struct cli_settings *s, const json_t *export, js
     dc_autojson json_t *rules = dc_describe_retention(spec, status),
                        *names = dc_list_expiring_backups(rules, status);
 
-    if (!is_patched || !before || !names || !dc_make_confirmation(export, rules, confirmation))
-        return dc_fail(err, DC_NO_MEMORY, 0, "retention rules");
+    if (!is_patched || !names || !dc_make_confirmation(export, rules, confirmation))
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "cannot tell which backups this deletes, because VolumeExport %s is incomplete",
+            dc_name(export));
     if (!dc_is_retention_tightened(applied ? applied : before, rules) ||
         json_array_size(names) == 0)
         return 0;
     if (confirm_deletion(s, export, names, err) != 0)
         return -1;
-    return dc_json_put(dc_json_object_at(dc_json_object_at(patch, "metadata"), "annotations"),
-                       DC_ANNOTATION_CONFIRM_DELETION, json_string(confirmation))
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "retention rules");
+    (void)dc_json_put(dc_json_object_at(dc_json_object_at(patch, "metadata"), "annotations"),
+                      DC_ANNOTATION_CONFIRM_DELETION, json_string(confirmation));
+    return 0;
 }

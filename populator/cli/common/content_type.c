@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 #include "sandbox/sandbox.h"
@@ -16,7 +17,7 @@
 static bool has_inner_extension(const char *name, const char *extensions)
 {
     const char *dot = cli_has_extension(name, ".gz .xz .zst .bz2") ? strrchr(name, '.') : NULL;
-    dc_autofree char *inner = dot ? strndup(name, (size_t)(dot - name)) : NULL;
+    dc_autofree char *inner = dot ? dc_xstrndup(name, (size_t)(dot - name)) : NULL;
 
     return cli_has_extension(inner ? inner : name, extensions);
 }
@@ -94,9 +95,9 @@ int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
 static bool parse_owner(const char *text, uint64_t *ret_uid, uint64_t *ret_gid)
 {
     const size_t len = strcspn(text, ":");
-    dc_autofree char *uid = strndup(text, len);
+    dc_autofree char *uid = dc_xstrndup(text, len);
 
-    return uid && dc_parse_u64(uid, ret_uid) &&
+    return dc_parse_u64(uid, ret_uid) &&
            dc_parse_u64(text[len] ? text + len + 1 : uid, ret_gid) && *ret_uid < UINT32_MAX &&
            *ret_gid < UINT32_MAX;
 }
@@ -139,16 +140,19 @@ bool cli_add_file_options(const struct cli_settings *s, json_t *spec)
 {
     uint64_t uid, gid;
 
-    if (!spec || (s->device_nodes && !dc_json_put(spec, "deviceNodes", json_string("create"))))
+    if (!spec)
         return false;
+    if (s->device_nodes)
+        (void)dc_json_put(spec, "deviceNodes", json_string("create"));
     if (!cli_has_file_options(s))
         return true;
     json_t *files = dc_json_object_at(spec, "files");
-    if (s->owner &&
-        !(parse_owner(s->owner, &uid, &gid) &&
-          dc_json_put(files, "owner",
-                      json_pack("{sI sI}", "uid", (json_int_t)uid, "gid", (json_int_t)gid))))
-        return false;
+    if (s->owner) {
+        if (!parse_owner(s->owner, &uid, &gid))
+            return false;
+        (void)dc_json_put(files, "owner",
+                          json_pack("{sI sI}", "uid", (json_int_t)uid, "gid", (json_int_t)gid));
+    }
     return add_patterns(files, "include", &s->include) &&
            add_patterns(files, "exclude", &s->exclude);
 }

@@ -32,5 +32,8 @@ bool cli_has_file_options(const struct cli_settings *s);
 /* Fail with DC_BAD_INPUT if an option is invalid, or does not apply to this content type. */
 int cli_check_content_options(const struct cli_settings *s, enum cli_content content,
                               struct dc_err *err);
-/* Set spec.files and spec.deviceNodes from the options. Returns false if out of memory. */
+/*
+ * Set spec.files and spec.deviceNodes from the options. Returns false if `spec` is NULL or an
+ * option is invalid.
+ */
 bool cli_add_file_options(const struct cli_settings *s, json_t *spec);

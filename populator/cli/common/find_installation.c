@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/common/controller_lease.h"
@@ -22,9 +23,8 @@ static void add_install(struct cli_installs *i, const json_t *object)
     for (size_t k = 0; k < i->n; k++)
         if (strcmp(i->ns[k], ns) == 0)
             return;
-    char *copy = i->n < CLI_INSTALLS_MAX && ns[0] ? strdup(ns) : NULL;
-    if (copy)
-        i->ns[i->n++] = copy;
+    if (i->n < CLI_INSTALLS_MAX && ns[0])
+        i->ns[i->n++] = dc_xstrdup(ns);
 }
 
 static void add_pods(struct cli_installs *i, const json_t *pods, const char *program)

@@ -51,8 +51,8 @@ void cli_installs_from_objects(const struct cli_install_objects *t, struct cli_i
  */
 const char *cli_get_volumes_ns(const json_t *deployment);
 /*
- * Format the namespaces as "a, b and c". The caller frees the result. Returns NULL if out of
- * memory.
+ * Format the namespaces as "a, b and c". The caller frees the result. Returns NULL if the names
+ * are too long.
  */
 char *cli_installs_text(const struct cli_installs *i);
 /*

@@ -16,7 +16,7 @@ static int post_manifest(struct cli_session *s, struct cli_manifest m, bool dry_
     dc_autojson json_t *unused = NULL;
 
     if (!m.object)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+        return cli_fail_invalid_text(err, "an argument");
     if (s->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     return cli_send_request(s, &create, ret ? ret : &unused, err) == DC_KUBE_DONE ? 0 : -1;
@@ -48,7 +48,7 @@ int cli_print_manifests(struct cli_session *s, const struct cli_manifest *m, siz
 
     for (size_t i = 0; i < n; i++) {
         if (json_array_append_new(items, json_deep_copy(m[i].object)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+            return cli_fail_invalid_text(err, "an argument");
         if (s->settings->dry_run == CLI_DRY_RUN_SERVER &&
             cli_validate_manifest(s, m[i], err) != 0)
             return -1;
@@ -71,7 +71,7 @@ int cli_patch_object(struct cli_session *s, enum dc_kube_kind kind, const char *
         .verb = DC_KUBE_MERGE_PATCH, .ref = {kind, s->ns, name, NULL}, .body = body};
 
     if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "patch");
+        return cli_fail_invalid_text(err, "an argument");
     return cli_send_request(s, &request, &after, err) == DC_KUBE_DONE ? 0 : -1;
 }
 

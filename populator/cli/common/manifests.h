@@ -5,7 +5,7 @@
 
 struct cli_manifest {
     enum dc_kube_kind kind;
-    const json_t *object; /* NULL if memory ran out while building the manifest. */
+    const json_t *object; /* NULL if an argument is not valid UTF-8. */
 };
 
 /* Have the API server validate the object and the user's permission, without storing it. */

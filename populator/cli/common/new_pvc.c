@@ -50,7 +50,7 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
 {
     static const char *const access[] = {"ReadWriteOnce", "ReadWriteMany", "ReadOnlyMany",
                                          "ReadWriteOncePod"};
-    dc_autojson json_t *claim = dc_object_new(
+    json_t *claim = dc_object_new(
         DC_KUBE_PVC, ns, s->claim,
         json_pack("{s{s{ss ss ss} ss ss* s[s] s{s{so}}}}", "spec", "dataSourceRef", "apiGroup",
                   DC_KUBE_GROUP, "kind", dc_kube_resource(pvc->source_kind)->kind, "name",
@@ -59,11 +59,13 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
                   "accessModes", access[s->access_mode], "resources", "requests", "storage",
                   dc_format_quantity(pvc->bytes)));
 
-    if (!s->waits_for_consumer &&
-        !dc_json_put(json_object_get(claim, "metadata"), "annotations",
-                     json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
+    if (!claim)
         return NULL;
-    return dc_exclude_existing_volumes(claim) ? dc_steal(claim) : NULL;
+    if (!s->waits_for_consumer)
+        (void)dc_json_put(json_object_get(claim, "metadata"), "annotations",
+                          json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true"));
+    (void)dc_exclude_existing_volumes(claim);
+    return claim;
 }
 
 struct orphan {

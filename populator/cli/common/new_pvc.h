@@ -24,7 +24,7 @@ int cli_plan_pvc(struct cli_session *s, const char *class, struct cli_new_pvc *p
  * `data_bytes` is 0.
  */
 uint64_t cli_choose_pvc_size(uint64_t data_bytes, bool block);
-/* Return a new PVC manifest, or NULL if out of memory. */
+/* Return a new PVC manifest, or NULL if a name is not valid UTF-8. */
 json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
                      const struct cli_new_pvc *pvc);
 /*

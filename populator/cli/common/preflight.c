@@ -136,8 +136,7 @@ static enum cli_grant ask_admission_policy(struct cli_session *s, const char *ve
                                          .dry_run = true}};
     char word[8];
 
-    if (upload)
-        cli_send_requests(s, &q, 1);
+    cli_send_requests(s, &q, 1);
     /* Not our text: the API server adds the policy's name before its message. */
     const char *reply = strstr(dc_json_text_or_empty(q.body, "message"), "permission=");
     if (!reply ||

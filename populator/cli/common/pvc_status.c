@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "cli/common/wait.h"
 #include "kube/patch.h"
@@ -275,19 +276,18 @@ json_t *cli_claim_json(const struct cli_claim *c)
 
 json_t *cli_index_by_name(const json_t *objects)
 {
-    dc_autojson json_t *map = json_object();
+    json_t *map = json_object();
     json_t *object;
     size_t i;
 
     json_array_foreach (objects, i, object) {
         dc_autofree char *key =
-            dc_asprintf("%s/%s", dc_json_text_or_empty(object, "metadata.namespace"),
-                        dc_json_text_or_empty(object, "metadata.name"));
+            dc_xasprintf("%s/%s", dc_json_text_or_empty(object, "metadata.namespace"),
+                         dc_json_text_or_empty(object, "metadata.name"));
 
-        if (!map || !key || json_object_set(map, key, object) != 0)
-            return NULL;
+        (void)json_object_set(map, key, object);
     }
-    return dc_steal(map);
+    return map;
 }
 
 static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_t *population,
@@ -296,28 +296,24 @@ static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_
     s->n += cli_claim_read(claim, population, now_ms, &s->claims[s->n]);
 }
 
-int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
-                        struct cli_claim_list *ret, struct dc_err *err)
+struct cli_claim_list cli_claim_list_make(const json_t *claims, const json_t *populations,
+                                          int64_t now_ms)
 {
     dc_autojson json_t *of_claims = cli_index_by_name(claims),
                        *of_populations = cli_index_by_name(populations);
-    DC_AUTO(cli_claim_list_done) struct cli_claim_list s = {0};
+    struct cli_claim_list s = {0};
     const char *key;
     json_t *object;
 
     s.claims =
-        calloc(json_array_size(claims) + json_array_size(populations) + 1, sizeof *s.claims);
-    if (!of_claims || !of_populations || !s.claims)
-        return dc_fail(err, DC_NO_MEMORY, 0, "claims");
+        dc_xcalloc(json_array_size(claims) + json_array_size(populations), sizeof *s.claims);
     json_object_foreach (of_claims, key, object)
         add_claim(&s, object, json_object_get(of_populations, key), now_ms);
     json_object_foreach (of_populations, key, object)
         if (!json_object_get(of_claims, key))
             add_claim(&s, NULL, object, now_ms);
     qsort(s.claims, s.n, sizeof *s.claims, cli_compare_claims);
-    *ret = s;
-    s = (struct cli_claim_list){0};
-    return 0;
+    return s;
 }
 
 void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports)
@@ -327,7 +323,7 @@ void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports)
     for (struct cli_claim *c = s->claims; c < s->claims + s->n; c++) {
         if (!dc_is_our_claim(c->pvc) || strcmp(dc_claim_source_kind(c->pvc), "Import") != 0)
             continue;
-        dc_autofree char *key = dc_asprintf("%s/%s", c->ns, dc_claim_source_name(c->pvc));
+        dc_autofree char *key = dc_xasprintf("%s/%s", c->ns, dc_claim_source_name(c->pvc));
         c->import = json_object_get(by_name, key);
     }
 }

@@ -77,7 +77,7 @@ int cli_compare_claims(const void *a, const void *b);
 /* Parse a rate such as "96.0 MiB/s" into bytes per second. Returns 0 if it is invalid. */
 uint64_t cli_parse_rate(const char *s);
 
-/* Return the status as a new JSON object, or NULL if out of memory. */
+/* Return the status as a new JSON object, or NULL if a text is not valid UTF-8. */
 json_t *cli_claim_json(const struct cli_claim *c);
 
 /* --- Lists of PVCs --- */
@@ -100,11 +100,11 @@ struct cli_claim_list {
 };
 
 /*
- * Build a sorted list from arrays of PVCs and Populations, which must outlive *ret. PVCs that
- * Decant does not populate are omitted. Fails only with DC_NO_MEMORY.
+ * Build a sorted list from arrays of PVCs and Populations, which must outlive it. PVCs that
+ * Decant does not populate are omitted.
  */
-int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
-                        struct cli_claim_list *ret, struct dc_err *err);
+struct cli_claim_list cli_claim_list_make(const json_t *claims, const json_t *populations,
+                                          int64_t now_ms);
 /* Link the PVCs to their Imports, to detect outdated ones. The array must outlive the list. */
 void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports);
 void cli_claim_list_done(struct cli_claim_list *s);
@@ -121,11 +121,11 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
 #define CLI_PROTECTION_KINDS 3
 extern const enum dc_kube_kind cli_protection_kinds[CLI_PROTECTION_KINDS];
 /*
- * Append the health of an object of one of cli_protection_kinds to `items`. Returns false if
- * out of memory. Add the kinds in their order, because `manual_schedules`, a JSON object that
- * starts empty, carries the schedules' names over to their exports.
+ * Append the health of an object of one of cli_protection_kinds to `items`. Add the kinds in
+ * their order, because `manual_schedules`, a JSON object that starts empty, carries the
+ * schedules' names over to their exports.
  */
-bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
+void cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
                              const json_t *object);
 /*
  * Set *ret to a new array with the health of the snapshots, exports and restores in `ns`, or in

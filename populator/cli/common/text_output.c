@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "kube/yaml_write.h"
 
@@ -34,13 +35,13 @@ void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned 
     (void)dc_buf_addf(out, "%*s", (int)indent, "");
     while (*s) {
         size_t len = strcspn(s, " ");
-        dc_autofree char *word = strndup(s, len);
+        dc_autofree char *word = dc_xstrndup(s, len);
 
         if (columns && col + len >= columns && col > indent) {
             (void)dc_buf_addf(out, "\n%*s", (int)indent, "");
             col = indent;
         }
-        cli_text_add_sanitized(out, word ? word : "");
+        cli_text_add_sanitized(out, word);
         col += (unsigned)len;
         s += len;
         if (*s == ' ') {
@@ -231,6 +232,21 @@ int cli_print(const char *text, struct dc_err *err)
     return 0;
 }
 
+static int fail_too_large(struct dc_err *err)
+{
+    return dc_fail(err, DC_EXHAUSTED, 0, "the output exceeds %u MiB", CLI_OUTPUT_MAX >> 20);
+}
+
+int cli_print_page(const struct dc_buf *page, struct dc_err *err)
+{
+    return page->failed ? fail_too_large(err) : cli_print(page->data, err);
+}
+
+int cli_fail_invalid_text(struct dc_err *err, const char *what)
+{
+    return dc_fail(err, DC_BAD_INPUT, 0, "%s is not valid UTF-8", what);
+}
+
 static bool prints_yaml;
 
 void cli_use_yaml(void)
@@ -252,7 +268,7 @@ char *cli_format_json(const json_t *value)
     if (prints_yaml)
         return dc_yaml_add_document(&yaml, value) ? dc_buf_steal(&yaml) : NULL;
     dc_autofree char *text = dc_json_text(value);
-    return text ? dc_asprintf("%s\n", text) : NULL;
+    return dc_xasprintf("%s\n", text);
 }
 
 int cli_print_json(json_t *value, struct dc_err *err)
@@ -260,5 +276,8 @@ int cli_print_json(json_t *value, struct dc_err *err)
     dc_autojson json_t *owned = value;
     dc_autofree char *text = cli_format_json(owned);
 
-    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
+    if (!owned)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot print the result: a field is missing, or is not valid UTF-8");
+    return text ? cli_print(text, err) : fail_too_large(err);
 }

@@ -56,13 +56,20 @@ bool cli_wants_color(void);
 size_t cli_count_rows(const char *text, unsigned columns);
 /* Write to standard output and flush it. Fails with DC_INTERNAL. */
 int cli_print(const char *text, struct dc_err *err);
+/* Like cli_print(), but fails with DC_EXHAUSTED if the page has exceeded CLI_OUTPUT_MAX. */
+int cli_print_page(const struct dc_buf *page, struct dc_err *err);
 /*
- * Print a JSON value on one line, taking ownership of it. A NULL value fails with DC_NO_MEMORY.
+ * Fail with DC_BAD_INPUT because Jansson has rejected the text `what`, such as "an argument".
+ */
+int cli_fail_invalid_text(struct dc_err *err, const char *what);
+/*
+ * Print a JSON value on one line, taking ownership of it. NULL, which Jansson returns for a
+ * missing field or invalid UTF-8, fails with DC_BAD_INPUT.
  */
 int cli_print_json(json_t *value, struct dc_err *err);
 /*
- * Return the text that cli_print_json() would print, or NULL if out of memory. The caller frees
- * it.
+ * Return the text that cli_print_json() would print, or NULL if `value` is NULL or too large.
+ * The caller frees it.
  */
 char *cli_format_json(const json_t *value);
 /* Make cli_print_json() and cli_format_json() produce YAML for the rest of the process. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/common/controller_lease.h"
@@ -197,13 +198,10 @@ enum cli_progress cli_report_progress(struct cli_session *s, cli_check_fn *check
 
     if (progress != CLI_WAITS)
         return progress;
-    dc_autofree char *line = dc_asprintf("%s has not finished yet: %s", name,
-                                         skip_step_marker(state.data ? state.data : ""));
+    dc_autofree char *line = dc_xasprintf("%s has not finished yet: %s", name,
+                                          skip_step_marker(state.data ? state.data : ""));
 
-    if (!line)
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
-    return line && cli_print_result(s->settings->output, name, line, err) == 0 ? CLI_WAITS
-                                                                               : CLI_FAILED;
+    return cli_print_result(s->settings->output, name, line, err) == 0 ? CLI_WAITS : CLI_FAILED;
 }
 
 int cli_await_validation(struct cli_session *s, cli_check_fn *check, void *arg,

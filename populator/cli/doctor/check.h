@@ -43,7 +43,7 @@ struct cli_finding {
 struct cli_findings {
     struct cli_finding item[CLI_FINDINGS_MAX];
     size_t n;
-    size_t dropped; /* Findings dropped because the array was full or memory ran out. */
+    size_t dropped; /* Findings dropped because the array was full. */
 };
 
 /* Add a finding with printf-style text. `advice` is copied verbatim, and may be NULL. */
@@ -55,7 +55,7 @@ void cli_findings_done(struct cli_findings *f);
 size_t cli_findings_count(const struct cli_findings *f, enum cli_level level);
 /* Format the findings as text, wrapped at `columns`, or unwrapped if that is 0. */
 void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc_buf *out);
-/* Return the findings as a new JSON object, or NULL if out of memory. */
+/* Return the findings as a new JSON object, or NULL if a text is not valid UTF-8. */
 json_t *cli_findings_json(const struct cli_findings *f);
 
 /* --- Observed cluster state, and the checks --- */
@@ -119,7 +119,7 @@ struct cli_permissions {
 /*
  * List the permissions that the roles in deploy/rbac grant in the given namespaces. If the
  * controller's `deployment` is not NULL, omit the roles that its options make unnecessary. *ret
- * needs cli_permissions_done() even after a failure (DC_NO_MEMORY).
+ * needs cli_permissions_done() even after a failure.
  */
 int cli_permissions_read(const char *ns, const char *volumes_ns, const json_t *deployment,
                          struct cli_permissions *ret, struct dc_err *err);
@@ -129,7 +129,7 @@ void cli_permissions_done(struct cli_permissions *r);
  * CMakeLists.txt.
  */
 extern const char cli_rbac[];
-/* Return a new SubjectAccessReview for the permission, or NULL if out of memory. */
+/* Return a new SubjectAccessReview for the permission, or NULL if `ns` is not valid UTF-8. */
 json_t *cli_make_access_review(const struct cli_permission *right, const char *ns);
 
 /* This version's CRDs as multi-document YAML, embedded at build time. */
@@ -215,10 +215,7 @@ bool cli_check_response(const struct cli_api_call *q, const char *topic, const c
                         const char *advice, struct cli_findings *f);
 /* Return this version's CRD for `kind`, or NULL if Decant does not serve that kind. */
 const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
-/*
- * Return a new array of the values of a command-line option in the Deployment's containers, or
- * NULL if out of memory.
- */
+/* Return a new array of the values of a command-line option in the Deployment's containers. */
 json_t *cli_option_values(const json_t *deployment, const char *option);
 bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
 bool cli_is_installed_by_helm(const struct cli_observation *s);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "runtime/cdi_names.h"
 #include "runtime/crd_owner.h"
@@ -253,11 +254,11 @@ static char *advise_on_unavailable_api(const struct cli_observation *s)
         const json_t *port = dc_json_find(json_object_get(container, "ports"), "name", "api");
 
         if (port && dc_json_has_condition(pod, "Ready"))
-            return dc_asprintf("check that your firewall lets the control plane reach the "
-                               "gateway pods on TCP port %lld (Helm: gateway.apiPort)",
-                               (long long)dc_json_int(port, "containerPort"));
+            return dc_xasprintf("check that your firewall lets the control plane reach the "
+                                "gateway pods on TCP port %lld (Helm: gateway.apiPort)",
+                                (long long)dc_json_int(port, "containerPort"));
     }
-    return strdup("kubectl describe apiservice " DC_UPLOAD_API_SERVICE);
+    return dc_xstrdup("kubectl describe apiservice " DC_UPLOAD_API_SERVICE);
 }
 
 void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)

@@ -6,13 +6,12 @@
 #include "cli/doctor/check.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/crypto/pem.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
-#include "base/text/buf.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
@@ -96,7 +95,7 @@ static bool check_namespace(const struct cli_observation *s, enum cli_object whi
 {
     const struct cli_api_call *q = &s->object[which];
     dc_autofree char *wait =
-        dc_asprintf("wait until it is gone, then %s", cli_install_advice(s));
+        dc_xasprintf("wait until it is gone, then %s", cli_install_advice(s));
     char what[300];
 
     (void)snprintf(what, sizeof what, "namespace %s", name);
@@ -223,8 +222,7 @@ int cli_permissions_read(const char *ns, const char *volumes_ns, const json_t *d
         next = strstr(at, end);
         if (dc_yaml_parse(at, next ? (size_t)(next - at) : strlen(at), &manifest, err) != 0)
             return dc_wrap(err, "the manifests of deploy/rbac");
-        if (json_array_append_new(ret->manifests, manifest) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "rights");
+        (void)json_array_append_new(ret->manifests, manifest);
         if (!next)
             break;
     }

@@ -8,6 +8,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 #include "runtime/cdi_names.h"
@@ -123,7 +124,7 @@ void cli_check_test_leftovers(const struct cli_observation *s, struct cli_findin
                         "namespace %s contains PVCs of a StorageClass test", reported_ns);
     }
     json_array_foreach (s->list[CLI_CLASSES].body, i, object) {
-        dc_autofree char *advice = dc_asprintf(
+        dc_autofree char *advice = dc_xasprintf(
             "if the test has ended, run: kubectl delete storageclass %s", dc_name(object));
 
         if (is_test_object(object))

@@ -7,11 +7,10 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 
@@ -51,9 +50,9 @@ void cli_explain_unready_pod(const json_t *pod, char *ret, size_t size)
 void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_findings *f)
 {
     char why[512];
-    dc_autofree char *advice = dc_asprintf("kubectl describe pod -n %s %s",
-                                           dc_json_text_or_empty(pod, "metadata.namespace"),
-                                           dc_json_text_or_empty(pod, "metadata.name"));
+    dc_autofree char *advice = dc_xasprintf("kubectl describe pod -n %s %s",
+                                            dc_json_text_or_empty(pod, "metadata.namespace"),
+                                            dc_json_text_or_empty(pod, "metadata.name"));
 
     cli_explain_unready_pod(pod, why, sizeof why);
     cli_add_finding(f, CLI_WRONG, topic, advice, "pod %s is not ready: %s",
@@ -93,10 +92,10 @@ static void report_controller_pods(const struct cli_observation *s, struct cli_f
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f)
 {
     const struct cli_api_call *q = &s->object[CLI_LEASE];
-    dc_autofree char *logs =
-        dc_asprintf("unless the clock of this computer is wrong, see why with: kubectl logs -n "
-                    "%s -l app.kubernetes.io/name=decant-controller",
-                    s->ns);
+    dc_autofree char *logs = dc_xasprintf(
+        "unless the clock of this computer is wrong, see why with: kubectl logs -n "
+        "%s -l app.kubernetes.io/name=decant-controller",
+        s->ns);
     char what[300], age[CLI_AGE_TEXT];
 
     (void)snprintf(what, sizeof what, "Lease %s/decant-controller", s->ns);
@@ -210,9 +209,9 @@ static void report_no_agent(const struct cli_observation *s, struct cli_findings
     const bool refused =
         sets.desired > 0 && sets.scheduled == 0 && !(level && strcmp(level, "privileged") == 0);
     dc_autofree char *allow =
-        dc_asprintf("Pod Security may refuse the agents' pods: kubectl label namespace %s "
-                    "--overwrite pod-security.kubernetes.io/enforce=privileged",
-                    s->ns);
+        dc_xasprintf("Pod Security may refuse the agents' pods: kubectl label namespace %s "
+                     "--overwrite pod-security.kubernetes.io/enforce=privileged",
+                     s->ns);
 
     cli_add_finding(f, CLI_WRONG, "agents", refused ? allow : cli_install_advice(s),
                     "no agent is ready: nothing can be populated");
@@ -228,10 +227,10 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
     const char *name = dc_json_text_or_empty(node, "metadata.name");
     const struct agent_sets sets = count_agent_sets(s);
     const json_t *pod = find_agent_on_node(s->list[CLI_PODS].body, name);
-    dc_autofree char *advice =
-        dc_asprintf("volumes on this node's local disks cannot be populated. For details, run: "
-                    "kubectl describe daemonset -n %s decant-node",
-                    s->ns);
+    dc_autofree char *advice = dc_xasprintf(
+        "volumes on this node's local disks cannot be populated. For details, run: "
+        "kubectl describe daemonset -n %s decant-node",
+        s->ns);
 
     if (!dc_json_has_condition(node, "Ready")) {
         (*down)++;
@@ -417,11 +416,11 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
     if (pod && cli_report_rollout_in_progress(s, pod, "plugins", f))
         return false;
     dc_autofree char *advice =
-        pod ? dc_asprintf("no volume of the driver can be populated or mounted there. For "
-                          "details, run: kubectl describe pod -n %s %s",
-                          ns, dc_json_text_or_empty(pod, "metadata.name"))
-            : dc_asprintf("kubectl describe daemonset -n %s %s", ns,
-                          dc_json_text_or_empty(daemonset, "metadata.name"));
+        pod ? dc_xasprintf("no volume of the driver can be populated or mounted there. For "
+                           "details, run: kubectl describe pod -n %s %s",
+                           ns, dc_json_text_or_empty(pod, "metadata.name"))
+            : dc_xasprintf("kubectl describe daemonset -n %s %s", ns,
+                           dc_json_text_or_empty(daemonset, "metadata.name"));
     if (pod) {
         cli_explain_unready_pod(pod, why, sizeof why);
         cli_add_finding(f, CLI_WRONG, "plugins", advice,

@@ -5,6 +5,7 @@
  */
 #include "cli/doctor/check.h"
 
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "kube/object.h"
 #include "runtime/names.h"
@@ -56,10 +57,10 @@ static void check_rollout(const struct cli_observation *s, const json_t *set,
         }
     if (!blocker || overdue < get_limit(set, "maxUnavailable") + get_limit(set, "maxSurge"))
         return;
-    dc_autofree char *advice =
-        dc_asprintf("if the pod's node cannot run DaemonSets, exclude it with an affinity. For "
-                    "details, run: kubectl describe pod -n %s %s",
-                    dc_namespace(blocker), dc_name(blocker));
+    dc_autofree char *advice = dc_xasprintf(
+        "if the pod's node cannot run DaemonSets, exclude it with an affinity. For "
+        "details, run: kubectl describe pod -n %s %s",
+        dc_namespace(blocker), dc_name(blocker));
 
     cli_explain_unready_pod(blocker, why, sizeof why);
     if (updated < desired)

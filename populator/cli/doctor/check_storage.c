@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/storage_warnings.h"
 #include "cli/common/text_output.h"
@@ -53,17 +54,6 @@ static struct dc_fast_path_facts gather_facts(const struct cli_observation *s,
     return facts;
 }
 
-static bool has_driver(const json_t *drivers, const char *name)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (drivers, i, item)
-        if (dc_json_text_is(item, "metadata.name", name))
-            return true;
-    return false;
-}
-
 /*
  * Check a StorageClass whose driver the agents may not call. Its PVCs need worker pods, so
  * their PodTemplate must exist.
@@ -86,10 +76,10 @@ static bool check_worker(const struct cli_observation *s, const char *class, con
         return true;
     }
     dc_autofree char *advice =
-        dc_asprintf("apply deploy/worker (Helm: set worker.enabled=true), so that worker pods "
-                    "populate them; or add %s=%s to "
-                    "the controller's args, if its node plugin is on the nodes",
-                    OPTION, driver);
+        dc_xasprintf("apply deploy/worker (Helm: set worker.enabled=true), so that worker pods "
+                     "populate them; or add %s=%s to "
+                     "the controller's args, if its node plugin is on the nodes",
+                     OPTION, driver);
     cli_add_finding(f, CLI_NOTE, "drivers", advice,
                     "class %s: agents may not call driver %s and there are no worker pods, so "
                     "its PVCs cannot be populated",
@@ -178,7 +168,7 @@ static void check_zeroing(const struct cli_observation *s, const json_t *class,
     if (dc_class_traits(class, s->list[CLI_DRIVERS].body).new_space != DC_SPACE_ERASED ||
         dc_json_annotation(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
         return;
-    dc_autofree char *advice = dc_asprintf(DC_EXEMPT_TAIL_COMMAND, name);
+    dc_autofree char *advice = dc_xasprintf(DC_EXEMPT_TAIL_COMMAND, name);
 
     cli_add_finding(
         f, CLI_NOTE, "drivers", advice,
@@ -193,7 +183,7 @@ static void check_backups(const struct cli_observation *s, const json_t *class,
     const json_t *driver = dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name",
                                         dc_json_text_or_empty(class, "provisioner"));
     const struct cli_storage_warnings w = cli_find_storage_warnings(class, driver, false);
-    dc_autofree char *test = dc_asprintf("test it: " DC_CLASS_TEST_COMMAND, dc_name(class));
+    dc_autofree char *test = dc_xasprintf("test it: " DC_CLASS_TEST_COMMAND, dc_name(class));
 
     for (size_t i = 0; i < w.n; i++)
         cli_add_finding(
@@ -238,7 +228,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
                         name, front);
         return check_worker(s, front, driver, f);
     }
-    if (!has_driver(s->list[CLI_DRIVERS].body, driver)) {
+    if (!dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name", driver)) {
         cli_add_finding(
             f, CLI_NOTE, "drivers",
             "install the driver; for a provisioner without CSI, the controller creates a "
@@ -418,18 +408,14 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
 {
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
-    struct dc_err err = {0};
     size_t reported = 0;
 
     if (!cli_check_response(&s->list[CLI_CLAIMS], "claims", "PVCs of all namespaces", "", f) ||
         !cli_check_response(&s->list[CLI_POPULATIONS], "claims",
                             "Populations of all namespaces", "", f))
         return;
-    if (cli_claim_list_make(s->list[CLI_CLAIMS].body, s->list[CLI_POPULATIONS].body, s->now_ms,
-                            &shown, &err) != 0) {
-        cli_add_finding(f, CLI_SKIPPED, "claims", NULL, "%s", err.msg);
-        return;
-    }
+    shown =
+        cli_claim_list_make(s->list[CLI_CLAIMS].body, s->list[CLI_POPULATIONS].body, s->now_ms);
     if (shown.n > 1)
         qsort(shown.claims, shown.n, sizeof *shown.claims, compare_failing_first);
     for (size_t i = 0; i < shown.n; i++) {

@@ -6,6 +6,7 @@
 #include "cli/doctor/check.h"
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
@@ -66,7 +67,7 @@ static void check_gateway(const struct cli_observation *s, const char *pod, cons
 {
     static const char *const peers[][2] = {{"api", "the API server"},
                                            {"agents", "the node agents"}};
-    dc_autofree char *advice = dc_asprintf("kubectl logs -n %s %s", s->ns, pod);
+    dc_autofree char *advice = dc_xasprintf("kubectl logs -n %s %s", s->ns, pod);
     char age[CLI_AGE_TEXT];
 
     if (json_is_null(page))

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
@@ -83,10 +84,7 @@ static void fetch_lists(struct cli_session *session, struct cli_observation *s)
     }
 }
 
-/*
- * Return the DaemonSet's matchLabels as "key=value,...", or NULL if it has none or memory runs
- * out.
- */
+/* Return the DaemonSet's matchLabels as "key=value,...", or NULL if they are too long. */
 static char *format_label_selector(const json_t *daemonset)
 {
     json_t *labels = dc_json_at(daemonset, "spec.selector.matchLabels"), *value;
@@ -134,8 +132,8 @@ enum { AGENT_TIMEOUT_MS = 5000 };
  * Get a status page from each agent through the API server's pod proxy. Agents cannot publish
  * it, because they have no Kubernetes permissions.
  */
-static int query_agents(struct cli_session *session, const struct cli_observation *s,
-                        const char *page, struct cli_api_call **ret, struct dc_err *err)
+static struct cli_api_call *query_agents(struct cli_session *session,
+                                         const struct cli_observation *s, const char *page)
 {
     const size_t pods = json_array_size(s->list[CLI_PODS].body);
     /* Keeps the names alive until the requests finish. */
@@ -144,11 +142,9 @@ static int query_agents(struct cli_session *session, const struct cli_observatio
     size_t i, n = 0;
 
     if (pods == 0)
-        return 0;
-    dc_autofree struct cli_api_call *asked = calloc(pods, sizeof *asked);
-    *ret = calloc(pods, sizeof **ret);
-    if (!asked || !*ret)
-        return dc_fail(err, DC_NO_MEMORY, 0, "requests to the agents");
+        return NULL;
+    dc_autofree struct cli_api_call *asked = dc_xcalloc(pods, sizeof *asked);
+    struct cli_api_call *answers = dc_xcalloc(pods, sizeof *answers);
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
         const long long port = cli_sandboxing_port(pod);
 
@@ -156,8 +152,7 @@ static int query_agents(struct cli_session *session, const struct cli_observatio
             continue;
         json_t *name =
             json_sprintf("%s:%lld", dc_json_text_or_empty(pod, "metadata.name"), port);
-        if (json_array_append_new(names, name) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "requests to the agents");
+        (void)json_array_append_new(names, name);
         asked[n++].request =
             (struct dc_kube_request){.verb = DC_KUBE_GET,
                                      .ref = {DC_KUBE_POD, s->ns, json_string_value(name), page},
@@ -168,8 +163,8 @@ static int query_agents(struct cli_session *session, const struct cli_observatio
     n = 0;
     json_array_foreach (s->list[CLI_PODS].body, i, pod)
         if (cli_sandboxing_port(pod) != 0)
-            (*ret)[i] = asked[n++];
-    return 0;
+            answers[i] = asked[n++];
+    return answers;
 }
 
 static int review_permissions(struct cli_session *session, struct cli_observation *s,
@@ -180,17 +175,15 @@ static int review_permissions(struct cli_session *session, struct cli_observatio
     if (cli_permissions_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body,
                              &s->permissions, err) != 0)
         return -1;
-    s->access_reviews = calloc(s->permissions.n, sizeof *s->access_reviews);
-    for (size_t i = 0; s->access_reviews && i < s->permissions.n; i++) {
+    s->access_reviews = dc_xcalloc(s->permissions.n, sizeof *s->access_reviews);
+    for (size_t i = 0; i < s->permissions.n; i++) {
         json_t *body = cli_make_access_review(&s->permissions.item[i], s->ns);
 
-        if (!body || json_array_append_new(bodies, body) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
+        if (json_array_append_new(bodies, body) != 0)
+            return cli_fail_invalid_text(err, "the namespace");
         s->access_reviews[i].request = (struct dc_kube_request){
             .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
     }
-    if (!s->access_reviews)
-        return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
     cli_send_requests(session, s->access_reviews, s->permissions.n);
     return 0;
 }
@@ -226,7 +219,7 @@ static int review_controller_permissions(struct cli_session *session, struct cli
         json_t *body = cli_make_access_review(&right, s->ns);
 
         if (json_array_append_new(bodies, body) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
+            return cli_fail_invalid_text(err, "the namespace");
         s->controller_reviews[i].request = (struct dc_kube_request){
             .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
     }
@@ -273,11 +266,11 @@ static int observe_cluster(struct cli_session *session, struct cli_observation *
     fetch_lists(session, s);
     fetch_plugin_pods(session, s);
     cli_observe_stuck(session, s);
-    if (fetch_crds(session, s, err) != 0 ||
-        review_controller_permissions(session, s, err) != 0 ||
-        query_agents(session, s, "proxy/confinement", &s->sandboxing, err) != 0 ||
-        query_agents(session, s, "proxy/drivers", &s->driver_sockets, err) != 0 ||
-        review_permissions(session, s, err) != 0)
+    if (fetch_crds(session, s, err) != 0 || review_controller_permissions(session, s, err) != 0)
+        return -1;
+    s->sandboxing = query_agents(session, s, "proxy/confinement");
+    s->driver_sockets = query_agents(session, s, "proxy/drivers");
+    if (review_permissions(session, s, err) != 0)
         return -1;
     return session->interrupted ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
 }
@@ -334,9 +327,9 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
         return -1;
     dc_autofree char *names = cli_installs_text(&all);
     if (settings->ns && (here.n > 0 || here.search_incomplete))
-        *ret = strdup(settings->ns);
+        *ret = dc_xstrdup(settings->ns);
     else if (!settings->ns && (all.n == 1 || all.search_incomplete))
-        *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
+        *ret = dc_xstrdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
         cli_add_finding(
             f, CLI_WRONG, "install",
@@ -344,7 +337,7 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
             "Decant is installed in several namespaces: %s", names ? names : "");
     else
         report_not_installed(session, settings, &all, f);
-    return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");
+    return 0;
 }
 
 static void run_checks(const struct cli_observation *s, struct cli_findings *f)
@@ -388,7 +381,7 @@ static int print_findings(const struct cli_findings *f, enum cli_output output,
     if (output == CLI_OUTPUT_JSON)
         return cli_print_json(cli_findings_json(f), err);
     cli_findings_text(f, columns, &page);
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }
 
 static enum copy_exit report_findings(struct cli_session *session,
@@ -447,7 +440,7 @@ static enum copy_exit examine_cluster(struct cli_session *session,
 
 enum copy_exit cli_doctor(const struct cli_settings *settings)
 {
-    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+    dc_autofree struct cli_findings *f = dc_xcalloc(1, sizeof *f);
     struct cli_session session = {0};
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
@@ -461,12 +454,9 @@ enum copy_exit cli_doctor(const struct cli_settings *settings)
         fprintf(stderr, "decant doctor: --record needs --storage-class\n");
         return COPY_EXIT_USAGE;
     }
-    if (!f)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
-    else if (cli_session_open(&session, settings, &err) == 0)
+    if (cli_session_open(&session, settings, &err) == 0)
         code = examine_cluster(&session, settings, f, &err);
-    if (f)
-        cli_findings_done(f);
+    cli_findings_done(f);
     cli_session_close(&session);
     if (err.kind == DC_OK)
         return code;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "cli/common/text_output.h"
 
@@ -24,20 +25,20 @@ static const char *const words[] = {
 void cli_add_finding(struct cli_findings *f, enum cli_level level, const char *topic,
                      const char *advice, const char *fmt, ...)
 {
-    char *text = NULL, *copy = advice ? strdup(advice) : NULL;
+    char *text;
     va_list args;
 
-    va_start(args, fmt);
-    int n = vasprintf(&text, fmt, args);
-    va_end(args);
-    if (n < 0 || (advice && !copy) || f->n == CLI_FINDINGS_MAX) {
+    if (f->n == CLI_FINDINGS_MAX) {
         f->dropped++;
-        free(n < 0 ? NULL : text);
-        free(copy);
         return;
     }
-    f->item[f->n++] =
-        (struct cli_finding){.level = level, .topic = topic, .text = text, .advice = copy};
+    va_start(args, fmt);
+    const int n = vasprintf(&text, fmt, args);
+    va_end(args);
+    f->item[f->n++] = (struct cli_finding){.level = level,
+                                           .topic = topic,
+                                           .text = dc_xcheck(n < 0 ? NULL : text),
+                                           .advice = advice ? dc_xstrdup(advice) : NULL};
 }
 
 void cli_findings_done(struct cli_findings *f)
@@ -62,7 +63,7 @@ size_t cli_findings_count(const struct cli_findings *f, enum cli_level level)
 static void write_finding(const struct cli_finding *x, unsigned columns, struct dc_buf *out)
 {
     dc_autobuf struct dc_buf body = DC_BUF(64u << 10);
-    dc_autofree char *advice = x->advice ? dc_asprintf("-> %s", x->advice) : NULL;
+    dc_autofree char *advice = x->advice ? dc_xasprintf("-> %s", x->advice) : NULL;
 
     cli_text_wrap(&body, x->text, DEPTH, columns);
     /* A command with a line break could not be pasted. */
@@ -93,15 +94,14 @@ json_t *cli_findings_json(const struct cli_findings *f)
 {
     dc_autojson json_t *items = json_array();
 
-    for (size_t i = 0; items && i < f->n; i++) {
+    for (size_t i = 0; i < f->n; i++) {
         const struct cli_finding *x = &f->item[i];
         json_t *item = json_pack("{ss ss ss ss}", "level", words[x->level], "topic", x->topic,
                                  "message", x->text, "advice", x->advice ? x->advice : "");
 
-        if (!item || json_array_append_new(items, item) != 0)
+        if (json_array_append_new(items, item) != 0)
             return NULL;
     }
-    return items ? json_pack("{sb sO}", "healthy", cli_findings_count(f, CLI_WRONG) == 0,
-                             "findings", items)
-                 : NULL;
+    return json_pack("{sb sO}", "healthy", cli_findings_count(f, CLI_WRONG) == 0, "findings",
+                     items);
 }

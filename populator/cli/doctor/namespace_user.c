@@ -2,6 +2,7 @@
 /* cli/doctor/namespace_user.c - decant doctor for users who may not inspect Decant itself. */
 #include "cli/doctor/namespace_user.h"
 
+#include "base/system/required_memory.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/missing_kind.h"
 #include "cli/common/preflight.h"
@@ -55,7 +56,7 @@ static void check_role(struct cli_session *session, const char *topic, const cha
 {
     char command[CLI_GRANT_COMMAND_SIZE] = "";
     const enum cli_grant grant = cli_check_role(session, role, "create", created, command);
-    dc_autofree char *advice = dc_asprintf("ask an administrator to run: %s", command);
+    dc_autofree char *advice = dc_xasprintf("ask an administrator to run: %s", command);
 
     if (grant == CLI_GRANT_PRESENT)
         cli_add_finding(f, CLI_OK, topic, NULL, "namespace %s is prepared for them",

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "kube/object.h"
 
 /* Timeout for querying a gateway. Not every API server can reach pods. */
@@ -18,12 +19,12 @@ static void query_gateway(struct cli_session *session, struct cli_observation *s
     const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
     const json_t *port = dc_json_find(json_object_get(container, "ports"), "name", "http");
     dc_autofree char *name =
-        dc_asprintf("%s:%lld", dc_name(pod), (long long)dc_json_int(port, "containerPort"));
+        dc_xasprintf("%s:%lld", dc_name(pod), (long long)dc_json_int(port, "containerPort"));
     struct cli_api_call q = {.request = {.verb = DC_KUBE_GET,
                                          .ref = {DC_KUBE_POD, s->ns, name, "proxy/failing"},
                                          .timeout_ms = GATEWAY_TIMEOUT_MS}};
 
-    if (!port || !name)
+    if (!port)
         return;
     cli_send_requests(session, &q, 1);
     (void)json_object_set(s->gateway_failures, dc_name(pod),

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "kube/object.h"
 
@@ -56,8 +57,8 @@ bool cli_report_rollout_in_progress(const struct cli_observation *s, const json_
             !dc_json_text_is(set, "spec.updateStrategy.type", "RollingUpdate"))
             continue;
         dc_autofree char *advice =
-            dc_asprintf("to wait for it, run: kubectl rollout status daemonset/%s -n %s",
-                        dc_name(set), dc_namespace(set));
+            dc_xasprintf("to wait for it, run: kubectl rollout status daemonset/%s -n %s",
+                         dc_name(set), dc_namespace(set));
 
         cli_add_finding(f, CLI_NOTE, topic, advice,
                         "a rollout of DaemonSet %s is in progress: pod %s on node %s is %s",

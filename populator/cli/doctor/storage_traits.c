@@ -93,25 +93,23 @@ static bool is_valid_on_driver(const json_t *class, const char *key)
            !describe_expected_value(class, key);
 }
 
-/* Returns a new object, or NULL if out of memory. */
+/* Returns a new object. */
 static json_t *merge_traits(const json_t *class, const json_t *advice, const json_t *csi_driver)
 {
-    dc_autojson json_t *annotations = json_object();
+    json_t *annotations = json_object();
     const char *key;
     json_t *value;
     size_t i;
 
     /* Where both declare a trait, the StorageClass is an exception to the driver's rule. */
     json_object_foreach (dc_json_at(class, "metadata.annotations"), key, value)
-        if (!dc_json_annotation(csi_driver, key) &&
-            json_object_set(annotations, key, value) != 0)
-            return NULL;
+        if (!dc_json_annotation(csi_driver, key))
+            (void)json_object_set(annotations, key, value);
     json_array_foreach (advice, i, value)
-        if (dc_json_bool(value, "measured") &&
-            json_object_set(annotations, dc_json_str(value, "annotation"),
-                            json_object_get(value, "value")) != 0)
-            return NULL;
-    return dc_steal(annotations);
+        if (dc_json_bool(value, "measured"))
+            (void)json_object_set(annotations, dc_json_str(value, "annotation"),
+                                  json_object_get(value, "value"));
+    return annotations;
 }
 
 json_t *cli_select_driver_annotations(const json_t *tested_class, const json_t *advice,
@@ -120,16 +118,15 @@ json_t *cli_select_driver_annotations(const json_t *tested_class, const json_t *
     dc_autojson json_t *annotations =
         csi_driver ? merge_traits(tested_class, advice, csi_driver) : json_object();
     dc_autojson json_t *class = json_pack("{s{sO}}", "metadata", "annotations", annotations);
-    dc_autojson json_t *selected = json_object();
+    json_t *selected = json_object();
     const char *key;
     json_t *value;
 
     json_object_foreach (annotations, key, value)
         if (is_valid_on_driver(class, key) &&
-            !dc_annotation_equals(csi_driver, key, json_string_value(value)) &&
-            json_object_set(selected, key, value) != 0)
-            return NULL;
-    return class ? dc_steal(selected) : NULL;
+            !dc_annotation_equals(csi_driver, key, json_string_value(value)))
+            (void)json_object_set(selected, key, value);
+    return selected;
 }
 
 struct trait {
@@ -175,7 +172,7 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
                                         "RWX",     "RWO,RWX", "ROX,RWX", "RWO,ROX,RWX"};
     const struct dc_storage_traits t = dc_class_traits(class, csi_drivers);
     const json_t *csi_driver = dc_find_csi_driver(class, csi_drivers);
-    dc_autojson json_t *items = json_array();
+    json_t *items = json_array();
     char limit[16] = "none";
 
     if (t.max_snapshots > 0)
@@ -218,10 +215,9 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)
-        if (json_array_append_new(items, json_pack("{ss ss so}", "trait", traits[i].name,
-                                                   "value", traits[i].value, "source",
-                                                   describe_source(class, csi_driver,
-                                                                   &traits[i], t.source))) != 0)
-            return NULL;
-    return dc_steal(items);
+        (void)json_array_append_new(
+            items,
+            json_pack("{ss ss so}", "trait", traits[i].name, "value", traits[i].value, "source",
+                      describe_source(class, csi_driver, &traits[i], t.source)));
+    return items;
 }

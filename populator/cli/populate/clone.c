@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "cli/commands.h"
 #include "cli/common/confirm.h"
 #include "cli/common/object_name.h"
@@ -69,7 +70,7 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
     const struct cli_settings *s = p->session.settings;
     const char *path = cli_strip_kind(s->object, DC_KUBE_SNAPSHOT), *slash = strchr(path, '/');
     const char *name = slash ? slash + 1 : path;
-    dc_autofree char *prefix = strndup(path, strcspn(path, "/"));
+    dc_autofree char *prefix = dc_xstrndup(path, strcspn(path, "/"));
     const char *ns = slash ? prefix : s->source_ns;
     const struct dc_kube_ref ref = {path == s->object ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT,
                                     ns ? ns : p->session.ns, name, NULL};
@@ -77,12 +78,12 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
         json_pack("{s{ss ss* ss}}", "source", "kind", dc_kube_resource(ref.kind)->kind,
                   "namespace", ns, "name", name);
 
-    if (!prefix)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     p->code = COPY_EXIT_USAGE;
     if (!dc_kube_is_name(name) || !prefix[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is not PVC, NAMESPACE/PVC or volumesnapshot/NAME", s->object);
+    if (!spec)
+        return cli_fail_invalid_text(err, "the source's namespace");
     if (s->source_ns && strcmp(s->source_ns, ref.ns) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s already specifies a namespace. Remove --source-namespace",
@@ -92,8 +93,7 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a clone needs another name than its source. To change the StorageClass "
                        "or size of the PVC itself, use `kubectl decant move`");
-    if (cli_set_accepted_losses(s, NULL, spec, err) != 0)
-        return -1;
+    cli_set_accepted_losses(s, NULL, spec);
     p->code = COPY_EXIT_OK;
     p->spec = spec;
     return plan_copy(p, ref, err) == 0 ? cli_populate(p, err) : -1;

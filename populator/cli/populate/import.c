@@ -4,6 +4,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/volume/claim_size.h"
 #include "cli/commands.h"
@@ -59,7 +60,7 @@ static const char *find_source_field(const char *url)
 static enum cli_content choose_content(const struct cli_settings *s, const char *field)
 {
     const bool in_bucket = strcmp(field, "s3") == 0 || strcmp(field, "gcs") == 0;
-    dc_autofree char *path = strndup(s->url, strcspn(s->url, "?#"));
+    dc_autofree char *path = dc_xstrndup(s->url, strcspn(s->url, "?#"));
 
     if (s->content != CLI_CONTENT_AUTO)
         return (enum cli_content)s->content;
@@ -67,7 +68,7 @@ static enum cli_content choose_content(const struct cli_settings *s, const char 
         return CLI_CONTENT_FILES;
     if (s->disk || s->volume_mode == CLI_MODE_BLOCK)
         return CLI_CONTENT_IMAGE;
-    const enum cli_content guess = path ? cli_guess_content(path) : CLI_CONTENT_AUTO;
+    const enum cli_content guess = cli_guess_content(path);
     if (strcmp(field, "http") == 0 || (in_bucket && guess == CLI_CONTENT_ARCHIVE))
         return guess;
     if (cli_has_file_options(s))
@@ -115,7 +116,7 @@ static int make_spec(struct import_command *c, struct dc_err *err)
                   s->trust_system_cas ? json_true() : NULL);
     return cli_add_file_options(s, c->population.spec)
                ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+               : cli_fail_invalid_text(err, "an argument");
 }
 
 /* Whether the node agent has refused a loopback address, which meant the user's computer. */
@@ -281,8 +282,8 @@ static int run_import(struct cli_population *p, struct dc_err *err)
     const char *type = detect_content_type(p);
     struct dc_err found = {0};
 
-    if (type && !dc_json_put(p->spec, "contentType", json_string(type)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    if (type)
+        (void)dc_json_put(p->spec, "contentType", json_string(type));
     p->pvc.block = dc_json_text_is(p->spec, "contentType", "kubevirt");
     if (!s->settings->dry_run) {
         (void)cli_require_object(s, DC_KUBE_SECRET, s->settings->secret, err);

@@ -235,8 +235,7 @@ static int reuse_claim(struct cli_population *p, const json_t *claim, json_t *so
         return 0;
     if (same_spec)
         return cli_request_retry(p, err);
-    if (json_object_set(source, "spec", p->spec) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    (void)json_object_set(source, "spec", p->spec);
     if (cli_send_request(s, &replace, &replaced, err) != DC_KUBE_DONE)
         return -1;
     cli_notify(s, "%s %s updated", dc_claim_source_kind(claim), dc_name(claim));

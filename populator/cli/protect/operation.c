@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "cli/commands.h"
 #include "cli/common/confirm.h"
 #include "cli/common/manifests.h"
@@ -86,20 +87,16 @@ static int print_object(const struct cli_operation *p, const json_t *object,
 {
     const char *kind = dc_kube_resource(p->kind)->kind;
     const char *message = dc_json_text_or_empty(condition, "message");
-    dc_autojson json_t *all = NULL;
-    dc_autofree char *line = NULL;
 
-    if (p->settings->output == CLI_OUTPUT_JSON) {
-        all =
+    if (p->settings->output == CLI_OUTPUT_JSON)
+        return cli_print_json(
             json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", p->session.ns, "name",
                       p->name, "phase", dc_json_text_or_empty(object, "status.phase"), "reason",
-                      dc_json_text_or_empty(condition, "reason"), "message", message);
-        line = cli_format_json(all);
-    } else {
-        line = condition ? dc_asprintf("%s %s: %s\n", kind, p->name, message)
-                         : dc_asprintf("%s %s created\n", kind, p->name);
-    }
-    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
+                      dc_json_text_or_empty(condition, "reason"), "message", message),
+            err);
+    dc_autofree char *line = condition ? dc_xasprintf("%s %s: %s\n", kind, p->name, message)
+                                       : dc_xasprintf("%s %s created\n", kind, p->name);
+    return cli_print(line, err);
 }
 
 /* Tell the user how to undo a finished restore, and how long the old volumes take up space. */
@@ -380,15 +377,16 @@ static int await_operation(struct cli_operation *p, const json_t *object, bool *
 /*
  * Describes what the command asks for, whatever its spelling. The spec cannot serve for this,
  * because parts of it depend on PVCs that the operation replaces. Returns a string that the
- * caller frees, or NULL if out of memory.
+ * caller frees, or NULL if an argument is not valid UTF-8.
  */
 static char *describe_command(const struct cli_settings *o)
 {
     const char *const words[] = {o->object, o->target};
     dc_autojson json_t *claims = json_object(), *arguments = json_array(),
                        *accepted = json_object();
-    bool ok = cli_set_accepted_losses(o, NULL, accepted, &(struct dc_err){0}) == 0;
+    bool ok = true;
 
+    cli_set_accepted_losses(o, NULL, accepted);
     for (size_t i = 0; i < DC_LEN(words) && words[i]; i++) {
         enum dc_kube_kind kind;
         const char *name = cli_split_workload(words[i], &kind);
@@ -470,11 +468,8 @@ static enum dc_kube_answer send_create(struct cli_operation *p,
          n++) {
         json_decref(dc_steal(*ret));
         dc_err_clear(err);
-        if (!dc_json_put(json_object_get(object, "metadata"), "name",
-                         json_sprintf("%s-%u", p->name, n))) {
-            (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
-            return DC_KUBE_INVALID;
-        }
+        (void)dc_json_put(json_object_get(object, "metadata"), "name",
+                          json_sprintf("%s-%u", p->name, n));
         answer = cli_send_request(&p->session, create, ret, err);
     }
     if (answer == DC_KUBE_EXISTS) {
@@ -509,7 +504,7 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
         .verb = DC_KUBE_CREATE, .ref = {p->kind, p->session.ns, NULL, NULL}, .body = owned};
 
     if (!owned)
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
+        return cli_fail_invalid_text(err, "an argument");
     (void)snprintf(p->name, sizeof p->name, "%s",
                    dc_json_text_or_empty(owned, "metadata.name"));
     if (p->settings->dry_run)
@@ -520,7 +515,7 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
 
     if (!dc_json_put(dc_json_object_at(json_object_get(owned, "metadata"), "annotations"),
                      ANNOTATION_COMMAND, json_string(command)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
+        return cli_fail_invalid_text(err, "an argument");
     if (p->settings->claims.n > 0 && check_claim_names(p, create, owned, err) != 0)
         return -1;
     const enum dc_kube_answer answer = send_create(p, &create, owned, &object, err);

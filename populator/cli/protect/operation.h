@@ -79,17 +79,16 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
 
 /* Return a new array of the objects of a kind, or NULL if they cannot be listed. */
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
-/* Add the values of --pvc to the WorkloadRestore's spec. Returns false if out of memory. */
+/* Add the values of --pvc to the WorkloadRestore's spec. Returns false for invalid UTF-8. */
 bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
 /*
  * If the spec targets PVCs that a single workload uses, target that workload and select the
  * PVCs. Otherwise, --stop sets spec.stopWorkloads if any workload or operator uses them.
- * Returns false if out of memory.
  */
-bool cli_target_workload(struct cli_session *s, json_t *spec);
+void cli_target_workload(struct cli_session *s, json_t *spec);
 /*
- * Return a new WorkloadRestore spec with the source and target for a snapshot, or NULL if out
- * of memory. `target` is the value of --to, or NULL.
+ * Return a new WorkloadRestore spec with the source and target for a snapshot, or NULL if an
+ * argument is invalid or the snapshot is incomplete. `target` is the value of --to, or NULL.
  */
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
                                        const json_t *snapshot, const json_t *target);

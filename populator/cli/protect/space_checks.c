@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/volume/claim_size.h"
 #include "cli/common/wait.h"
@@ -34,7 +35,7 @@ static void store_output(void *arg, int exit_code, const char *text, const struc
     output->done = true;
     /* With exit code 1, du reports only what it could read, which is still a lower limit. */
     if (err->kind == DC_OK && exit_code <= 1)
-        output->text = strdup(text);
+        output->text = dc_xstrdup(text);
 }
 
 /*
@@ -299,15 +300,12 @@ static int check_chosen_size(const json_t *volume, const json_t *classes, struct
     return 0;
 }
 
-static int record_usage(json_t *move, const json_t *all, struct dc_err *err)
+static void record_usage(json_t *move, const json_t *all)
 {
     dc_autofree char *text = dc_json_text(all);
 
-    return text && dc_json_put(
-                       dc_json_object_at(json_object_get(move, "metadata"), "annotations"),
-                       DC_WR_ANNOTATION_MEASURED_USAGE, json_string(text))
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    (void)dc_json_put(dc_json_object_at(json_object_get(move, "metadata"), "annotations"),
+                      DC_WR_ANNOTATION_MEASURED_USAGE, json_string(text));
 }
 
 /*
@@ -332,14 +330,15 @@ int cli_check_fit(struct cli_session *s, json_t *move, const json_t *volumes,
         if (dc_json_at(move, "spec.move.size")) {
             if (check_chosen_size(volume, f->classes, usage, err) != 0)
                 return -1;
-        } else if (usage.bytes > 0 &&
-                   !dc_json_put(all, name,
-                                json_pack("{sI sI}", "bytes", (json_int_t)usage.bytes, "inodes",
-                                          (json_int_t)usage.inodes))) {
-            return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+        } else if (usage.bytes > 0) {
+            (void)dc_json_put(all, name,
+                              json_pack("{sI sI}", "bytes", (json_int_t)usage.bytes, "inodes",
+                                        (json_int_t)usage.inodes));
         }
     }
-    return json_object_size(all) > 0 ? record_usage(move, all, err) : 0;
+    if (json_object_size(all) > 0)
+        record_usage(move, all);
+    return 0;
 }
 
 /* --- Snapshots with --stop --- */
@@ -428,8 +427,7 @@ int cli_check_files_of_snapshot(struct cli_session *s, const json_t *spec, struc
         cli_get(s, kind, dc_json_str(source, "name"), &workload, &(struct dc_err){0}) !=
             DC_KUBE_DONE)
         return 0;
-    if (!dc_workload_find_volumes(source, workload, claims, &used))
-        return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
+    (void)dc_workload_find_volumes(source, workload, claims, &used);
     json_array_foreach (used.claims, i, name) {
         const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
         const json_t *pod = find_running_user(pods, json_string_value(name));

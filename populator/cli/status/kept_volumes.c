@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/text_output.h"
@@ -33,7 +34,7 @@ static const char *get_cause(const json_t *record)
     return "it may still be needed";
 }
 
-/* Returns a copy of the record with a message and advice, or NULL if out of memory. */
+/* Returns a copy of the record with a message and advice, or NULL if it is not an object. */
 static json_t *describe_record(const json_t *record, const char *remedy, const char *command)
 {
     const char *owner = dc_json_str(record, "pvc");
@@ -57,10 +58,10 @@ static bool is_kept_for_undo(const json_t *record)
 
 /* --- The whole cluster --- */
 
-/* Describe each kept PV. Returns a new array, or NULL if out of memory. */
+/* Describe each kept PV. Returns a new array. */
 static json_t *describe_kept_volumes(const json_t *volumes, const char *volumes_ns)
 {
-    dc_autojson json_t *items = json_array();
+    json_t *items = json_array();
     enum dc_kept_reason reason;
     const json_t *volume;
     size_t i;
@@ -71,11 +72,10 @@ static json_t *describe_kept_volumes(const json_t *volumes, const char *volumes_
         dc_autojson json_t *record = dc_record_kept_volume(volume, reason);
         dc_autofree char *command = dc_kept_volume_command(volume, reason);
 
-        if (json_array_append_new(
-                items, describe_record(record, dc_kept_reasons[reason].remedy, command)) != 0)
-            return NULL;
+        (void)json_array_append_new(
+            items, describe_record(record, dc_kept_reasons[reason].remedy, command));
     }
-    return dc_steal(items);
+    return items;
 }
 
 /*
@@ -117,15 +117,14 @@ static json_t *describe_leftover_retain(const json_t *volume)
 
 static json_t *describe_retained_volumes(const json_t *volumes)
 {
-    dc_autojson json_t *items = json_array();
+    json_t *items = json_array();
     const json_t *volume;
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (has_leftover_retain(volume) &&
-            json_array_append_new(items, describe_leftover_retain(volume)) != 0)
-            return NULL;
-    return dc_steal(items);
+        if (has_leftover_retain(volume))
+            (void)json_array_append_new(items, describe_leftover_retain(volume));
+    return items;
 }
 
 static int list_in_cluster(struct cli_session *s, struct cli_claim_list *ret,
@@ -143,8 +142,7 @@ static int list_in_cluster(struct cli_session *s, struct cli_claim_list *ret,
     ret->kept_volumes =
         describe_kept_volumes(volumes, cli_get_volumes_ns(json_array_get(controllers, 0)));
     ret->retained_volumes = describe_retained_volumes(volumes);
-    return ret->kept_volumes && ret->retained_volumes ? 0
-                                                      : dc_fail(err, DC_NO_MEMORY, 0, "status");
+    return 0;
 }
 
 /* --- One namespace --- */
@@ -176,11 +174,11 @@ static json_t *describe_for_user(const json_t *record, const json_t *snapshots)
         return describe_record(record, "To free it, ask an administrator to run", LIST_ALL);
     /* After a restore of etcd, the agents know of an undo that the cluster has forgotten. */
     dc_autofree char *command =
-        may_be_used ? dc_asprintf("kubectl decant undo %s --stop -n %s",
-                                  dc_json_text_or_empty(undo, "spec.undo.restoreName"),
-                                  dc_namespace(undo))
-                    : dc_asprintf("kubectl delete workloadsnapshot %s -n %s", dc_name(undo),
-                                  dc_namespace(undo));
+        may_be_used ? dc_xasprintf("kubectl decant undo %s --stop -n %s",
+                                   dc_json_text_or_empty(undo, "spec.undo.restoreName"),
+                                   dc_namespace(undo))
+                    : dc_xasprintf("kubectl delete workloadsnapshot %s -n %s", dc_name(undo),
+                                   dc_namespace(undo));
 
     return describe_record(record,
                            may_be_used
@@ -207,7 +205,9 @@ static int list_in_namespace(struct cli_session *s, const char *ns, json_t **ret
         (void)cli_list(s, &list, &snapshots, &(struct dc_err){0});
     json_array_foreach (json_object_get(report, "volumes"), i, record)
         if (json_array_append_new(items, describe_for_user(record, snapshots)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "status");
+            return dc_fail(
+                err, DC_CORRUPT, 0,
+                "annotation " DC_ANNOTATION_KEPT_VOLUMES " of namespace %s is invalid", ns);
     if (dc_json_int(report, "count") > (int64_t)json_array_size(items))
         cli_notify(
             s, "%lld PVs (%s) are kept in total; an administrator can list all with " LIST_ALL,
@@ -225,7 +225,7 @@ int cli_list_kept_volumes(struct cli_session *s, const char *ns, struct cli_clai
     if ((ns ? list_in_namespace(s, ns, &ret->kept_volumes, err)
             : list_in_cluster(s, ret, err)) == 0)
         return 0;
-    if (err->kind == DC_CANCELLED || err->kind == DC_NO_MEMORY)
+    if (err->kind == DC_CANCELLED)
         return -1;
     cli_notify(s, "kept PVs are not shown: %s", err->msg);
     dc_err_clear(err);
@@ -240,10 +240,10 @@ void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
 
     json_array_foreach (items, i, item) {
         dc_autofree char *text =
-            dc_asprintf("%s. %s:", dc_json_str(item, "message"), dc_json_str(item, "remedy"));
+            dc_xasprintf("%s. %s:", dc_json_str(item, "message"), dc_json_str(item, "remedy"));
 
         (void)dc_buf_adds(out, "\n");
-        cli_text_wrap(out, text ? text : "", 0, how->columns);
+        cli_text_wrap(out, text, 0, how->columns);
         /* Do not wrap the command, so that it can be copied. */
         cli_text_wrap(out, dc_json_text_or_empty(item, "command"), INDENT, 0);
     }
@@ -258,11 +258,9 @@ static void add_findings(const json_t *items, const char *state, const char *lis
     const json_t *item;
     size_t i;
 
-    if (!items)
-        cli_add_finding(f, CLI_SKIPPED, "volumes", NULL, "out of memory");
     json_array_foreach (items, i, item) {
         dc_autofree char *advice =
-            dc_asprintf("%s: %s", dc_json_str(item, "remedy"), dc_json_str(item, "command"));
+            dc_xasprintf("%s: %s", dc_json_str(item, "remedy"), dc_json_str(item, "command"));
 
         if (i == MAX_FINDINGS) {
             cli_add_finding(f, CLI_NOTE, "volumes", listing, "%zu PVs are %s",
@@ -284,7 +282,7 @@ static void report_kept_volumes(const json_t *items, const char *listing,
 
     (void)snprintf(state, sizeof state, "kept, with %s in total",
                    dc_size_text(dc_sum_kept_bytes(items), size));
-    if (items && json_array_size(items) == 0)
+    if (json_array_size(items) == 0)
         cli_add_finding(f, CLI_OK, "volumes", NULL,
                         "no kept PV needs an administrator's attention");
     add_findings(items, state, listing, f);

@@ -10,10 +10,7 @@
 #include "cli/common/cluster_session.h"
 #include "kube/object.h"
 
-/*
- * Summarise the cache of an Import, which may have no status yet. Returns a new reference, or
- * NULL if out of memory.
- */
+/* Summarise the cache of an Import, which may have no status yet. Returns a new reference. */
 static json_t *make_item(const json_t *import)
 {
     const json_t *cache = dc_json_at(import, "status.cache");
@@ -60,7 +57,7 @@ static int print_table(const json_t *items, const char *ns, struct dc_err *err)
 
     cli_get_terminal_size(&how.columns, &how.lines);
     json_array_foreach (items, i, item)
-        page.failed |= json_array_append_new(rows, make_row(item, dc_clock_wall_ms())) != 0;
+        (void)json_array_append_new(rows, make_row(item, dc_clock_wall_ms()));
     if (json_array_size(items) > 0)
         cli_format_table(&how, head, DC_LEN(head), rows, &page);
     else if (ns)
@@ -70,7 +67,7 @@ static int print_table(const json_t *items, const char *ns, struct dc_err *err)
             ns);
     else
         (void)dc_buf_adds(&page, "there is no Import with spec.cache\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "caches") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }
 
 static int print_caches(struct cli_session *s, const char *ns, unsigned output,
@@ -85,9 +82,8 @@ static int print_caches(struct cli_session *s, const char *ns, unsigned output,
     if (cli_list(s, &list, &imports, err) != DC_KUBE_DONE)
         return -1;
     json_array_foreach (imports, i, import)
-        if (dc_json_at(import, "spec.cache") &&
-            json_array_append_new(items, make_item(import)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "caches");
+        if (dc_json_at(import, "spec.cache"))
+            (void)json_array_append_new(items, make_item(import));
     return output == CLI_OUTPUT_JSON ? cli_print_json(json_pack("{sO}", "items", items), err)
                                      : print_table(items, ns, err);
 }

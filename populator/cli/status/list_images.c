@@ -6,10 +6,10 @@
 #include "cli/commands.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
@@ -123,8 +123,7 @@ void cli_images_table(const struct cli_text *how, const json_t *images, int64_t 
                       age_or_dash(image.age_s, age), age_or_dash(image.checked_s, checked),
                       image.reason, image.up_to_date ? "" : image.message);
 
-        if (json_array_append_new(rows, row) != 0)
-            out->failed = true;
+        (void)json_array_append_new(rows, row);
     }
     cli_format_table(how, head, DC_LEN(head), rows, out);
 }
@@ -148,10 +147,9 @@ json_t *cli_images_json(const json_t *images, int64_t now_ms)
             seconds_or_null(image.age_s), "checked_seconds", seconds_or_null(image.checked_s),
             "up_to_date", image.up_to_date, "reason", image.reason, "message", image.message);
 
-        if (json_array_append_new(items, item) != 0)
-            return NULL;
+        (void)json_array_append_new(items, item);
     }
-    return items ? json_pack("{sO}", "items", items) : NULL;
+    return json_pack("{sO}", "items", items);
 }
 
 /* --- The command --- */
@@ -171,7 +169,7 @@ static int print_text(const json_t *images, const char *ns, struct dc_err *err)
                           ns);
     else
         (void)dc_buf_adds(&page, "there is no DataImportCron or DataSource\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "images") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }
 
 static struct dc_kube_ref get_source_ref(const json_t *datasource)
@@ -189,15 +187,13 @@ static struct dc_kube_ref get_source_ref(const json_t *datasource)
  * Add the creation time of its PVC or snapshot to each DataSource, where the user may read that
  * object.
  */
-static int add_creation_times(struct cli_session *s, json_t *datasources, struct dc_err *err)
+static void add_creation_times(struct cli_session *s, json_t *datasources)
 {
     size_t n = json_array_size(datasources), asked = 0, i;
-    dc_autofree struct cli_api_call *q = calloc(n + 1, sizeof *q);
-    dc_autofree json_t **of = calloc(n + 1, sizeof(json_t *));
+    dc_autofree struct cli_api_call *q = dc_xcalloc(n, sizeof *q);
+    dc_autofree json_t **of = dc_xcalloc(n, sizeof(json_t *));
     json_t *datasource;
 
-    if (!q || !of)
-        return dc_fail(err, DC_NO_MEMORY, 0, "images");
     json_array_foreach (datasources, i, datasource) {
         q[asked].request =
             (struct dc_kube_request){.ref = get_source_ref(datasource), .metadata_only = true};
@@ -212,7 +208,6 @@ static int add_creation_times(struct cli_session *s, json_t *datasources, struct
             (void)json_object_set(of[i], CLI_IMAGE_CREATED, created);
         cli_api_call_done(&q[i]);
     }
-    return 0;
 }
 
 static int list_kind(struct cli_session *s, enum dc_kube_kind kind, const char *ns,
@@ -241,8 +236,7 @@ static int print_images(struct cli_session *s, const char *ns, unsigned output,
         list_kind(s, DC_KUBE_DATASOURCE, ns, &datasources, err) != 0)
         return -1;
     dc_autojson json_t *by_hand = cli_find_unmanaged_datasources(images, datasources);
-    if (add_creation_times(s, by_hand, err) != 0)
-        return -1;
+    add_creation_times(s, by_hand);
     (void)json_array_extend(images, by_hand);
     return output == CLI_OUTPUT_JSON
                ? cli_print_json(cli_images_json(images, dc_clock_wall_ms()), err)

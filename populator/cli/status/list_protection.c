@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/preflight.h"
 #include "cli/common/pvc_status.h"
@@ -92,7 +93,7 @@ static int print_table(const struct report *r, const char *ns, struct dc_err *er
         separator = ", ";
     }
     (void)dc_buf_adds(&page, "\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }
 
 static int index_exports(struct cli_session *s, const char *ns, json_t *index,
@@ -111,11 +112,10 @@ static int index_exports(struct cli_session *s, const char *ns, json_t *index,
         return -1;
     dc_autojson json_t *by_name = cli_index_by_name(sources);
     json_array_foreach (exports, i, export) {
-        dc_autofree char *key = dc_asprintf("%s/%s", dc_namespace(export),
-                                            dc_json_text_or_empty(export, "spec.source.name"));
+        dc_autofree char *key = dc_xasprintf("%s/%s", dc_namespace(export),
+                                             dc_json_text_or_empty(export, "spec.source.name"));
 
-        if (!by_name || !key || !dc_index_backups(index, export, json_object_get(by_name, key)))
-            return dc_fail(err, DC_NO_MEMORY, 0, "backups");
+        (void)dc_index_backups(index, export, json_object_get(by_name, key));
     }
     return 0;
 }
@@ -139,10 +139,9 @@ static int print_protection(struct cli_session *s, const char *ns, unsigned outp
         const struct dc_coverage c = dc_judge_coverage(index, claim, r.now_s);
 
         r.counts[c.state]++;
-        if (json_array_append_new(rows, output == CLI_OUTPUT_JSON
-                                            ? make_item(claim, &c)
-                                            : make_row(claim, &c, r.now_s)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "table");
+        (void)json_array_append_new(rows, output == CLI_OUTPUT_JSON
+                                              ? make_item(claim, &c)
+                                              : make_row(claim, &c, r.now_s));
     }
     cli_warn_if_no_controller(s);
     if (output != CLI_OUTPUT_JSON)

@@ -43,18 +43,18 @@ void cli_protection_watch_stop(struct cli_protection_watch *w)
 
 json_t *cli_protection_watch_items(const struct cli_protection_watch *w)
 {
-    dc_autojson json_t *items = json_array(), *manual_schedules = json_object();
+    dc_autojson json_t *manual_schedules = json_object();
+    json_t *items = json_array();
 
     for (size_t k = 0; k < CLI_PROTECTION_KINDS; k++) {
         if (!w->watch[k])
             continue;
         const struct dc_kube_cache *cache = dc_kube_watch_cache(w->watch[k]);
         for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
-            if (!cli_add_protection_item(items, manual_schedules, cli_protection_kinds[k],
-                                         dc_kube_cache_object(it)))
-                return NULL;
+            cli_add_protection_item(items, manual_schedules, cli_protection_kinds[k],
+                                    dc_kube_cache_object(it));
     }
-    return dc_steal(items);
+    return items;
 }
 
 static json_t *select_most_urgent(const json_t *items, size_t most)

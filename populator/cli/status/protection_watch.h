@@ -17,7 +17,7 @@ int cli_protection_watch_start(struct cli_session *s, const char *ns,
                                struct cli_protection_watch *ret, struct dc_err *err);
 /* Stop the watches. `w` may be zeroed. */
 void cli_protection_watch_stop(struct cli_protection_watch *w);
-/* Return a new array with the health of each watched object, or NULL if out of memory. */
+/* Return a new array with the health of each watched object. */
 json_t *cli_protection_watch_items(const struct cli_protection_watch *w);
 /*
  * Set *out to a table that takes at most half of the terminal. Healthy objects are omitted

@@ -8,10 +8,10 @@
 #include "cli/commands.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
@@ -59,7 +59,7 @@ static json_t *list_objects(const struct dc_kube_watch *w)
     const struct dc_kube_cache *cache = dc_kube_watch_cache(w);
     json_t *all = json_array();
 
-    for (void *it = dc_kube_cache_first(cache); all && it; it = dc_kube_cache_next(cache, it))
+    for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
         (void)json_array_append(all, dc_kube_cache_object(it));
     return all;
 }
@@ -107,8 +107,8 @@ static char *format_line(const struct follow *f, const struct cli_claim *c)
 
 static void print_if_new(struct follow *f, const char *key, const char *line)
 {
-    if (!key || !line)
-        return; /* Out of memory. Try again at the next change. */
+    if (!line)
+        return; /* It is too long, or is not valid UTF-8. */
     const char *before = json_string_value(json_object_get(f->reported, key));
     if (before && strcmp(before, line) == 0)
         return;
@@ -119,7 +119,7 @@ static void print_if_new(struct follow *f, const char *key, const char *line)
 
 static void print_change(struct follow *f, const struct cli_claim *c)
 {
-    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = format_line(f, c);
+    dc_autofree char *key = dc_xasprintf("%s/%s", c->ns, c->name), *line = format_line(f, c);
 
     print_if_new(f, key, line);
 }
@@ -131,11 +131,11 @@ static void print_protection_changes(struct follow *f)
     for (size_t i = 0; i < json_array_size(items) && !f->ended; i++) {
         const json_t *item = json_array_get(items, i);
         dc_autofree char *key =
-            dc_asprintf("%s %s/%s", dc_json_str(item, "type"), dc_json_str(item, "namespace"),
-                        dc_json_str(item, "name"));
+            dc_xasprintf("%s %s/%s", dc_json_str(item, "type"), dc_json_str(item, "namespace"),
+                         dc_json_str(item, "name"));
         dc_autobuf struct dc_buf line = DC_BUF(CLI_OUTPUT_MAX);
 
-        cli_text_cell(&line, key ? key : "", 0);
+        cli_text_cell(&line, key, 0);
         cli_text_cell(&line, dc_json_str(item, "health"), 0);
         cli_text_add_sanitized(&line, dc_json_str(item, "message"));
         (void)dc_buf_adds(&line, "\n");
@@ -171,14 +171,12 @@ static void on_redraw_timer(struct dc_loop_timer *t)
     dc_autojson json_t *claims = list_objects(f->watch[CLAIMS]);
     dc_autojson json_t *populations = list_objects(f->watch[POPULATIONS]);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
-    struct dc_err ignored = {0};
 
     if (f->ended || !dc_kube_watch_synced(f->watch[CLAIMS]) ||
         !dc_kube_watch_synced(f->watch[POPULATIONS]))
         return;
     f->error_reported = false;
-    if (cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
-        return; /* Out of memory. Try again at the next change. */
+    shown = cli_claim_list_make(claims, populations, dc_clock_wall_ms());
     if (f->format.columns && f->output == CLI_OUTPUT_TEXT)
         draw_table(f, &shown);
     for (size_t i = 0;
@@ -275,7 +273,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
                                    enum cli_output output, struct dc_err *err)
 {
     dc_autofree char *selector =
-        place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
+        place->name ? dc_xasprintf("metadata.name=%s", place->name) : NULL;
     struct follow f = {.session = s,
                        .scope = place,
                        .output = output,
@@ -287,9 +285,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
                        .reported = json_object()};
 
     cli_get_terminal_size(&f.format.columns, &f.format.lines);
-    if ((place->name && !selector) || !f.reported)
-        (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
-    else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
+    if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
         f.code = COPY_EXIT_INTERNAL;
     dc_loop_timer_disarm(s->loop, &f.timer);
     dc_loop_timer_disarm(s->loop, &f.clock_timer);
@@ -329,12 +325,10 @@ static int fetch_list(struct cli_session *s, const struct cli_scope *place,
                       enum dc_kube_kind kind, json_t **ret, struct dc_err *err)
 {
     dc_autofree char *selector =
-        place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
+        place->name ? dc_xasprintf("metadata.name=%s", place->name) : NULL;
     const struct dc_kube_request list = {.ref = {.kind = kind, .ns = place->ns},
                                          .field_selector = selector};
 
-    if (place->name && !selector)
-        return dc_fail(err, DC_NO_MEMORY, 0, "request");
     return cli_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
@@ -346,9 +340,9 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
     if (fetch_list(s, place, DC_KUBE_PVC, &claims, err) != 0 ||
-        fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0 ||
-        cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
+        fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0)
         return -1;
+    shown = cli_claim_list_make(claims, populations, dc_clock_wall_ms());
     if (json_array_size(claims) == 0 && cli_require_namespace(s, place->ns, err) != 0)
         return -1;
     if (shown.n > 0 && fetch_list(s, &(struct cli_scope){.ns = place->ns}, DC_KUBE_IMPORT,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
@@ -75,7 +76,7 @@ static bool track_manual_schedule(json_t *manual_schedules, const json_t *object
 
     if (!is_manual && !dc_json_text_is(object, "spec.source.kind", "WorkloadSnapshot"))
         return false;
-    dc_autofree char *key = dc_asprintf(
+    dc_autofree char *key = dc_xasprintf(
         "%s/%s", dc_namespace(object),
         is_manual ? dc_name(object) : dc_json_text_or_empty(object, "spec.source.name"));
 
@@ -84,7 +85,7 @@ static bool track_manual_schedule(json_t *manual_schedules, const json_t *object
     return json_object_get(manual_schedules, key) != NULL;
 }
 
-bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
+void cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
                              const json_t *object)
 {
     const json_t *condition;
@@ -106,15 +107,15 @@ bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_ku
     if (dc_json_label(object, DC_LABEL_SCHEDULE) && !dc_readiness_find_unmet(object) &&
         (dc_json_bool(object, "status.readyToUse") ||
          dc_json_text_is(object, "status.copy.phase", "Stored")))
-        return true;
-    return json_array_append_new(
-               items, json_pack("{ss ss ss ss ss ss ss ss so*}", "namespace",
-                                dc_namespace(object), "name", dc_name(object), "kind",
-                                dc_kube_resource(kind)->kind, "type", get_type(kind, object),
-                                "health", health, "state", dc_state_name(state), "reason",
-                                dc_json_text_or_empty(condition, "reason"), "message",
-                                dc_json_text_or_empty(condition, "message"), "manual",
-                                is_manual ? json_true() : NULL)) == 0;
+        return;
+    (void)json_array_append_new(
+        items,
+        json_pack("{ss ss ss ss ss ss ss ss so*}", "namespace", dc_namespace(object), "name",
+                  dc_name(object), "kind", dc_kube_resource(kind)->kind, "type",
+                  get_type(kind, object), "health", health, "state", dc_state_name(state),
+                  "reason", dc_json_text_or_empty(condition, "reason"), "message",
+                  dc_json_text_or_empty(condition, "message"), "manual",
+                  is_manual ? json_true() : NULL));
 }
 
 static void mark_schedules_unknown(json_t *items)
@@ -147,9 +148,8 @@ int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, str
             cli_notify(s, "%ss are not shown: %s", dc_kube_resource(kinds[k])->kind, err->msg);
         dc_err_clear(err);
         for (size_t i = 0; i < json_array_size(objects); i++)
-            if (!cli_add_protection_item(items, manual_schedules, kinds[k],
-                                         json_array_get(objects, i)))
-                return dc_fail(err, DC_NO_MEMORY, 0, "status");
+            cli_add_protection_item(items, manual_schedules, kinds[k],
+                                    json_array_get(objects, i));
     }
     if (s->has_no_controller)
         mark_schedules_unknown(items);

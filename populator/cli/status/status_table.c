@@ -7,10 +7,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "cli/common/text_output.h"
 #include "copy/progress.h"
@@ -188,11 +188,11 @@ static char *describe_outdated_content(const struct cli_claim *c)
     const char *source = dc_json_text_or_empty(content, "source");
 
     if (match == DC_CONTENT_OTHER_VERSION)
-        return dc_asprintf("Outdated: %s has changed since this PVC was populated", source);
+        return dc_xasprintf("Outdated: %s has changed since this PVC was populated", source);
     if (match != DC_CONTENT_OTHER_SPEC)
         return NULL;
-    return dc_asprintf("Outdated: Import %s has changed since this PVC was populated from %s",
-                       dc_name(c->import), source);
+    return dc_xasprintf("Outdated: Import %s has changed since this PVC was populated from %s",
+                        dc_name(c->import), source);
 }
 
 static void write_content(const struct cli_claim *c, struct dc_buf *out)
@@ -221,12 +221,12 @@ static char *format_detail(const struct cli_claim *c)
     char age[CLI_AGE_TEXT];
 
     if (c->state == DC_STATE_STUCK)
-        return dc_asprintf("stuck for %s: %s: %s", cli_age_text(c->failing_s, age), c->reason,
-                           c->last_error);
+        return dc_xasprintf("stuck for %s: %s: %s", cli_age_text(c->failing_s, age), c->reason,
+                            c->last_error);
     if (cli_claim_is_waiting(c) && c->reason[0])
-        return dc_asprintf("%s: %s", c->reason, c->message);
+        return dc_xasprintf("%s: %s", c->reason, c->message);
     if (!cli_claim_is_done(c) && c->last_error[0])
-        return dc_asprintf("last error: %s", c->last_error);
+        return dc_xasprintf("last error: %s", c->last_error);
     return cli_claim_is_done(c) ? describe_outdated_content(c) : NULL;
 }
 
@@ -308,13 +308,11 @@ static json_t *claim_list_to_json(const struct cli_claim_list *s)
 {
     dc_autojson json_t *items = json_array();
 
-    for (size_t i = 0; items && i < s->n; i++)
+    for (size_t i = 0; i < s->n; i++)
         if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
-    return items ? json_pack("{sO sO* sO* sO*}", "items", items, "protection", s->protection,
-                             "keptVolumes", s->kept_volumes, "retainedVolumes",
-                             s->retained_volumes)
-                 : NULL;
+    return json_pack("{sO sO* sO* sO*}", "items", items, "protection", s->protection,
+                     "keptVolumes", s->kept_volumes, "retainedVolumes", s->retained_volumes);
 }
 
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
@@ -340,5 +338,5 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
     cli_format_protection(&how, s->protection, &page);
     cli_format_kept_volumes(&how, s->kept_volumes, &page);
     cli_format_kept_volumes(&how, s->retained_volumes, &page);
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }

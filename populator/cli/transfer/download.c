@@ -19,7 +19,7 @@
 
 #include "base/error_advice.h"
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
@@ -232,13 +232,9 @@ static bool on_digest(void *arg, uint64_t done)
 static enum step check_file(struct download *d, struct dc_err *err)
 {
     DC_AUTO(dc_call_end) struct dc_call call = {0};
-    dc_autofree char *url = dc_asprintf("%s.sha256", d->export.url);
+    dc_autofree char *url = dc_xasprintf("%s.sha256", d->export.url);
     char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
 
-    if (!url) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "download");
-        return STEP_FAILED;
-    }
     d->url = url;
     const enum step step = run_call(d, &call, err);
     if (step != STEP_DONE)
@@ -294,23 +290,25 @@ static int print_report(const struct download *d, struct dc_err *err)
                                           "bytes", (json_int_t)d->target.size, "resumed",
                                           (json_int_t)d->resumed, "seconds", seconds);
 
-        text = cli_format_json(j);
+        if (!j)
+            return cli_fail_invalid_text(err, "the name of the file");
+        text = dc_xcheck(cli_format_json(j));
     } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
         char time[DC_RFC3339_SIZE];
 
         dc_clock_rfc3339(d->export.expires_s * 1000, false, time);
-        text = dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires "
-                           "at %s. Delete the export when the import has finished\n",
-                           d->target.path, d->export.name, time);
+        text = dc_xasprintf("%s: apply it on the other cluster, before VolumeExport %s expires "
+                            "at %s. Delete the export when the import has finished\n",
+                            d->target.path, d->export.name, time);
     } else {
-        text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
-                           dc_size_text(d->target.size, size), seconds);
+        text = dc_xasprintf("%s: %s in %.1f s, verified\n", d->target.path,
+                            dc_size_text(d->target.size, size), seconds);
     }
-    if (text && d->target.stream_digest) {
+    if (d->target.stream_digest) {
         fputs(text, stderr);
         return 0;
     }
-    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+    return cli_print(text, err);
 }
 
 static int run_download(struct download *d, struct dc_err *err)

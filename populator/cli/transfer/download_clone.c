@@ -26,12 +26,11 @@ static int create_temporary(struct cli_session *s, enum dc_kube_kind kind, json_
     const struct dc_kube_request create = {
         .verb = DC_KUBE_CREATE, .ref = {.kind = kind, .ns = s->ns}, .body = body};
 
-    if (json_object_update_new(json_object_get(body, "metadata"),
-                               json_pack("{s[o] s{ss ss}}", "ownerReferences",
-                                         dc_owner_ref(DC_KUBE_VOLUMEEXPORT, export, false),
-                                         "labels", DC_LABEL_TEMPORARY, "true",
-                                         DC_LABEL_NO_BACKUP, "true")) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    (void)json_object_update_new(json_object_get(body, "metadata"),
+                                 json_pack("{s[o] s{ss ss}}", "ownerReferences",
+                                           dc_owner_ref(DC_KUBE_VOLUMEEXPORT, export, false),
+                                           "labels", DC_LABEL_TEMPORARY, "true",
+                                           DC_LABEL_NO_BACKUP, "true"));
     if (cli_send_request(s, &create, &created, err) == DC_KUBE_EXISTS)
         dc_err_clear(err);
     return err->kind == DC_OK ? 0 : -1;

@@ -14,6 +14,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
@@ -113,7 +114,7 @@ static int create_export(struct cli_export *e, json_t **ret, struct dc_err *err)
     dc_autojson json_t *body = make_export(e);
 
     if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "export");
+        return cli_fail_invalid_text(err, "an argument");
     if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
         return -1;
     e->created = send_request(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, ret, err) ==
@@ -227,9 +228,9 @@ static int read_url_and_token(struct cli_export *e, const json_t *export, struct
     if (dc_base64_decode(coded, &e->token, NULL, err) != 0)
         return dc_wrap(err, "Secret %s/%s", e->ns, secret);
     e->token[strcspn(e->token, "\r\n")] = '\0';
-    e->url = strdup(url);
-    e->ca = ca[0] ? strdup(ca) : NULL;
-    return e->url && (e->ca || !ca[0]) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "export");
+    e->url = dc_xstrdup(url);
+    e->ca = ca[0] ? dc_xstrdup(ca) : NULL;
+    return 0;
 }
 
 /*

@@ -129,10 +129,9 @@ int64_t cli_renewal_hand_over(struct cli_renewal *r, uint64_t bytes)
     dc_autojson json_t *patch = make_patch(export, expires_s);
     const struct dc_kube_request request = make_request(export, patch);
 
-    if (!dc_json_put(json_object_get(patch, "metadata"), "annotations",
-                     json_pack("{sn}", CLI_ANNOTATION_RENEWABLE)))
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "export");
-    else if (cli_send_request(r->session, &request, &after, &err) == DC_KUBE_DONE)
+    (void)dc_json_put(json_object_get(patch, "metadata"), "annotations",
+                      json_pack("{sn}", CLI_ANNOTATION_RENEWABLE));
+    if (cli_send_request(r->session, &request, &after, &err) == DC_KUBE_DONE)
         return expires_s;
     warn_of_expiry(r, export, err.msg);
     return 0;

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "net/loop.h"
 
@@ -149,14 +150,12 @@ static int await_port(struct cli_forward *f, const struct cli_session *s, struct
 int cli_forward_open(struct cli_session *s, const struct cli_settings *settings, const char *ns,
                      struct cli_forward **ret, struct dc_err *err)
 {
-    struct cli_forward *f = calloc(1, sizeof *f);
+    struct cli_forward *f = dc_xcalloc(1, sizeof *f);
     char *args[ARGS_MAX] = {"kubectl",     "port-forward",        "--address=127.0.0.1",
                             "--namespace", (char *)(uintptr_t)ns, "service/decant-gateway",
                             ":443"};
     size_t n = 7;
 
-    if (!f)
-        return dc_fail(err, DC_NO_MEMORY, 0, "port-forward");
     *f = (struct cli_forward){.loop = s->loop,
                               .out = {.ready = on_output, .fd = -1, .events = EPOLLIN},
                               .start_timer.fire = on_start_timeout,

@@ -20,7 +20,7 @@
 
 #include "base/error_advice.h"
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/content_type.h"
 #include "cli/common/find_installation.h"
@@ -326,25 +326,22 @@ static int print_report(const struct upload *u, struct dc_err *err)
     double seconds = (double)(dc_clock_ns() - u->begun_ns) / (double)DC_NS_PER_S;
     char size[DC_SIZE_TEXT], rate[DC_SIZE_TEXT], from[DC_SIZE_TEXT];
     uint64_t sent = u->image.size - u->resumed;
-    dc_autofree char *text = NULL;
 
-    if (u->s->output == CLI_OUTPUT_JSON) {
-        dc_autojson json_t *j = json_pack(
-            "{ss ss sI sI sf ss*}", "namespace", u->target.ns, "claim", u->target.claim,
-            "bytes", (json_int_t)u->image.size, "resumed", (json_int_t)u->resumed, "seconds",
-            seconds, "checksum", u->checksum[0] ? u->checksum : NULL);
-
-        text = cli_format_json(j);
-    } else {
-        text =
-            dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->target.ns,
-                        u->target.claim, dc_size_text(u->image.size, size), seconds,
-                        dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
-                        u->resumed > 0 ? ", resumed at " : "",
-                        u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
-                        u->checksum[0] ? ", " : "", u->checksum);
-    }
-    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+    if (u->s->output == CLI_OUTPUT_JSON)
+        return cli_print_json(json_pack("{ss ss sI sI sf ss*}", "namespace", u->target.ns,
+                                        "claim", u->target.claim, "bytes",
+                                        (json_int_t)u->image.size, "resumed",
+                                        (json_int_t)u->resumed, "seconds", seconds, "checksum",
+                                        u->checksum[0] ? u->checksum : NULL),
+                              err);
+    dc_autofree char *text =
+        dc_xasprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->target.ns,
+                     u->target.claim, dc_size_text(u->image.size, size), seconds,
+                     dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
+                     u->resumed > 0 ? ", resumed at " : "",
+                     u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
+                     u->checksum[0] ? ", " : "", u->checksum);
+    return cli_print(text, err);
 }
 
 static int check_file_name(const struct cli_settings *s, mode_t type, struct dc_err *err)

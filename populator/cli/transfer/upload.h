@@ -127,7 +127,7 @@ int cli_upload_record_fingerprint(struct cli_upload_claim *a, const char *mark,
 int cli_upload_await_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
 void cli_upload_claim_done(struct cli_upload_claim *a);
 
-/* Return a new Upload manifest, or NULL if out of memory. */
+/* Return a new Upload manifest, or NULL if an argument is not valid UTF-8. */
 json_t *cli_upload_make_source(const struct cli_upload_claim *a);
 
 /* --- decant-gateway: gateway_client.c --- */

@@ -8,7 +8,6 @@
 #include <linux/fs.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -19,6 +18,7 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "decant/cleanup.h"
@@ -43,12 +43,10 @@ static int get_file_size(int fd, const struct stat *st, uint64_t *ret, struct dc
 static int compute_fingerprint(struct cli_upload_file *i, const struct stat *st,
                                struct dc_err *err)
 {
-    dc_autofree char *edges = malloc((size_t)2 * EDGE_BYTES);
+    dc_autofree char *edges = dc_xmalloc((size_t)2 * EDGE_BYTES);
     size_t part = (size_t)DC_MIN(i->size, EDGE_BYTES);
     char hex[DC_SHA256_HEX];
 
-    if (!edges)
-        return dc_fail(err, DC_NO_MEMORY, 0, "its first bytes");
     for (size_t done = 0; done < 2 * part;) {
         uint64_t off = done < part ? done : i->size - part + (done - part);
         size_t left = done < part ? part - done : 2 * part - done;
@@ -182,7 +180,7 @@ int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_
                                    .modified_s = st.st_mtime};
     i->tar_header = DC_BUF(DC_TAR_HEADER_MAX);
     if (!dc_tar_add_header(&i->tar_header, &e))
-        return dc_fail(err, DC_NO_MEMORY, 0, "tar header");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the file's name is too long for a tar header");
     i->file_size = i->size;
     i->size = i->tar_header.len + dc_align_up(i->size, DC_TAR_BLOCK_BYTES) + DC_TAR_END_BYTES;
 
@@ -244,10 +242,8 @@ ssize_t cli_upload_file_read(const struct cli_upload_file *i, uint64_t off, void
 static int digest_all(const struct cli_upload_file *i, struct dc_digest *d,
                       bool (*step)(void *arg, uint64_t done), void *arg, struct dc_err *err)
 {
-    dc_autofree char *part = malloc(PART_BYTES);
+    dc_autofree char *part = dc_xmalloc(PART_BYTES);
 
-    if (!part)
-        return dc_fail(err, DC_NO_MEMORY, 0, "checksum");
     for (uint64_t off = 0; off < i->size;) {
         uint64_t left = i->size - off;
         ssize_t n = cli_upload_file_read(i, off, part, (size_t)DC_MIN(left, PART_BYTES), err);

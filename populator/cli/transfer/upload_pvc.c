@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
@@ -28,11 +29,6 @@
 
 /* Annotation on the Upload with the fingerprint of the file that is being sent. */
 #define FINGERPRINT_ANNOTATION DC_KUBE_GROUP "/upload-file"
-
-static int no_memory(struct dc_err *err)
-{
-    return dc_fail(err, DC_NO_MEMORY, 0, "upload");
-}
 
 /* --- The Upload manifest --- */
 
@@ -145,7 +141,7 @@ static int correct_patterns(struct cli_upload_claim *a, struct dc_err *err)
     const int64_t generation = dc_json_int(a->observed, "metadata.generation");
 
     if (!patch)
-        return no_memory(err);
+        return cli_fail_invalid_text(err, "an argument");
     json_decref(dc_steal(a->observed));
     if (cli_send_request(a->session, &request, &a->observed, err) != DC_KUBE_DONE)
         return -1;
@@ -219,10 +215,8 @@ int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
          cli_get_optional(a->session, DC_KUBE_PVC, a->claim, &claim, err) != 0) ||
         (claim && check_claim(a, claim, err) != 0))
         return -1;
-    a->upload = strdup(claim ? dc_claim_source_name(claim) : a->claim);
-    a->claim_uid = claim ? strdup(dc_uid(claim)) : NULL;
-    if (!a->upload || (claim && !a->claim_uid))
-        return no_memory(err);
+    a->upload = dc_xstrdup(claim ? dc_claim_source_name(claim) : a->claim);
+    a->claim_uid = claim ? dc_xstrdup(dc_uid(claim)) : NULL;
     if (!a->settings->dry_run &&
         cli_get_optional(a->session, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != 0)
         return -1;
@@ -245,8 +239,8 @@ static int create_claim(struct cli_upload_claim *a, struct dc_err *err)
     if (cli_create_manifest(a->session, manifests[1], &created, err) != 0)
         return -1;
     set_interrupt_message(a);
-    a->claim_uid = strdup(dc_uid(created));
-    return a->claim_uid ? 0 : no_memory(err);
+    a->claim_uid = dc_xstrdup(dc_uid(created));
+    return 0;
 }
 
 int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err)
@@ -299,8 +293,8 @@ static int read_token(struct cli_upload_claim *a, const char *secret, struct dc_
 
     if (got == DC_KUBE_DENIED && own->token) {
         dc_err_clear(err);
-        a->token = strdup(own->token);
-        return a->token ? 0 : no_memory(err);
+        a->token = dc_xstrdup(own->token);
+        return 0;
     }
     if (got == DC_KUBE_NOT_FOUND || (got == DC_KUBE_UNKNOWN && !a->session->interrupted))
         dc_err_clear(err); /* There is no token yet, so the caller retries. */
@@ -322,10 +316,9 @@ static enum cli_progress read_url_and_token(struct cli_upload_claim *a, struct d
                                             struct dc_err *err)
 {
     a->url = a->settings->url
-                 ? dc_asprintf("%s/v1/upload/%s/%s", a->settings->url, a->ns, a->upload)
-                 : strdup(dc_json_text_or_empty(a->observed, "status.url"));
-    if ((a->url ? read_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err)
-                : no_memory(err)) != 0)
+                 ? dc_xasprintf("%s/v1/upload/%s/%s", a->settings->url, a->ns, a->upload)
+                 : dc_xstrdup(dc_json_text_or_empty(a->observed, "status.url"));
+    if (read_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err) != 0)
         return CLI_FAILED;
     (void)dc_buf_adds(state, "waiting for the upload token");
     return a->token ? CLI_DONE : CLI_WAITS;
@@ -435,8 +428,6 @@ int cli_upload_record_fingerprint(struct cli_upload_claim *a, const char *mark,
                                             .body = body};
     dc_autojson json_t *after = NULL;
 
-    if (!body)
-        return no_memory(err);
     if (cli_send_request(a->session, &request, &after, err) != DC_KUBE_DONE &&
         cli_upload_has_other_file(a, mark))
         return dc_wrap(err, "cannot switch Upload %s/%s to a different file", a->ns, a->upload);

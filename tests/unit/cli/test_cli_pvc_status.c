@@ -143,13 +143,6 @@ TEST(bound_does_not_mean_populated)
     assert_false(cli_claim_is_unpopulated(claim, volume, NULL));
 }
 
-static void make_list(struct cli_claim_list *ret, json_t *of_claims, json_t *of_populations)
-{
-    struct dc_err err = {0};
-
-    assert_int_equal(cli_claim_list_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
-}
-
 static void assert_contains(const char *text, const char *what)
 {
     if (!strstr(text, what))
@@ -172,7 +165,7 @@ TEST(the_table_lists_unfinished_pvcs_first)
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    make_list(&shown, c, p);
+    shown = cli_claim_list_make(c, p, NOW_MS);
     assert_int_equal(shown.n, 4);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_string_equal(page.data, wanted);
@@ -185,7 +178,7 @@ TEST(a_small_terminal_gets_fewer_rows)
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
     size_t lines = 0;
 
-    make_list(&shown, c, p);
+    shown = cli_claim_list_make(c, p, NOW_MS);
     cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
                             shown.claims, shown.n, &page);
     for (const char *at = page.data; *at; at++)
@@ -204,7 +197,7 @@ TEST(a_log_gets_one_line_for_each_pvc)
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    make_list(&shown, c, p);
+    shown = cli_claim_list_make(c, p, NOW_MS);
     for (size_t i = 0; i < shown.n; i++)
         cli_format_status_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i],
                                &page);
@@ -226,7 +219,7 @@ TEST(control_characters_are_replaced)
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
-    make_list(&shown, none, p);
+    shown = cli_claim_list_make(none, p, NOW_MS);
     cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_contains(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
 }
@@ -236,7 +229,7 @@ TEST(json_has_null_for_unknown_numbers)
     dc_autojson json_t *c = parse_json(claims), *p = parse_json(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
-    make_list(&shown, c, p);
+    shown = cli_claim_list_make(c, p, NOW_MS);
     dc_autojson json_t *fills = cli_claim_json(&shown.claims[0]);
     assert_string_equal(dc_json_str(fills, "name"), "b-fills");
     assert_int_equal(dc_json_int(fills, "eta_seconds"), 10);

@@ -28,7 +28,7 @@ static void describe_claim(struct scene *s)
     scene_add(s, owner, "owner=%s", dc_json_text_or_empty(owner, "uid"));
     scene_add(s, dc_json_bool(owner, "controller"), "controller");
 
-    assert_true(backups_annotate_unused(documents));
+    backups_annotate_unused(documents);
     assert_false(backups_has_outlived_workload(claim, NULL));
     assert_null(dc_json_annotation(workload, DC_ANNOTATION_RECOVERED_FOR));
 }

@@ -219,17 +219,16 @@ static int check_upload(struct class_test *p, struct dc_err *err)
 static int copy_class(struct class_test *p, const char *role, const char *mode,
                       struct dc_err *err)
 {
-    dc_autojson json_t *copy = json_deep_copy(p->class), *annotations = json_object();
+    json_t *copy = json_deep_copy(p->class), *annotations = json_object();
     const char *key;
     json_t *value;
 
     json_object_foreach (dc_json_at(p->class, "metadata.annotations"), key, value)
         if (strncmp(key, DC_PREFIX, strlen(DC_PREFIX)) == 0)
             (void)json_object_set(annotations, key, value);
-    if (!dc_json_put(annotations, DC_ANNOTATION_FILL_MODE, json_string(mode)) ||
-        !dc_json_put(copy, "metadata", json_pack("{sO}", "annotations", annotations)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "storage class");
-    return class_test_create_object(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
+    (void)dc_json_put(annotations, DC_ANNOTATION_FILL_MODE, json_string(mode));
+    (void)dc_json_put(copy, "metadata", json_pack("{so}", "annotations", annotations));
+    return class_test_create_object(p, DC_KUBE_STORAGECLASS, role, copy, err);
 }
 
 /*

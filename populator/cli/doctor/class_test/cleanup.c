@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
@@ -179,15 +179,14 @@ static int set_reclaim_policies(struct class_test *p, const char *role, struct d
 static int check_deletion_events(struct class_test *p, const char *volume, struct dc_err *err)
 {
     dc_autofree char *fields =
-        dc_asprintf("involvedObject.name=%s,reason=VolumeFailedDelete", volume);
+        dc_xasprintf("involvedObject.name=%s,reason=VolumeFailedDelete", volume);
     const struct dc_kube_request list = {.ref = {DC_KUBE_EVENT, "default", NULL, NULL},
                                          .field_selector = fields};
     dc_autojson json_t *events = NULL;
     const json_t *event;
     size_t i;
 
-    if (fields)
-        (void)cli_list(p->session, &list, &events, &(struct dc_err){0});
+    (void)cli_list(p->session, &list, &events, &(struct dc_err){0});
     json_array_foreach (events, i, event) {
         const char *message = dc_json_text_or_empty(event, "message");
 

@@ -58,7 +58,9 @@ int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const
      */
     dc_autojson json_t *entry = json_pack("[iO]", (int)kind, object);
     if (json_array_append(p->created, entry) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot build %s %s: a field is missing, or is not valid UTF-8",
+                       dc_kube_resource(kind)->kind, name);
     if (cli_send_request(p->session, &request, &stored, err) != DC_KUBE_DONE)
         return -1;
     (void)json_array_append(entry, dc_json_at(stored, "metadata.uid"));

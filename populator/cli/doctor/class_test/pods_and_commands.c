@@ -14,6 +14,7 @@
 
 #include "base/system/executable_path.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/system/spawn.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
@@ -112,8 +113,7 @@ static json_t *make_pod(struct class_test *p, const json_t *claim, const char *t
     const json_t *worker = dc_json_at(p->template, "template.spec");
     dc_autojson json_t *metadata = json_object();
 
-    if (!dc_opt_out_of_meshes(metadata))
-        return NULL;
+    (void)dc_opt_out_of_meshes(metadata);
     return json_pack(
         "{sO s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss sb}}]}}", "metadata", metadata,
         "spec", "restartPolicy", "Never", "automountServiceAccountToken", 0,
@@ -248,8 +248,8 @@ int class_test_run_non_root_pod(struct class_test *p, const char *role, const ch
 int class_test_open_file(const struct class_test *p, const char *file, int flags,
                          struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
-    const int fd = path ? open(path, flags | O_CLOEXEC, 0600) : -1;
+    dc_autofree char *path = dc_xasprintf("%s/%s", p->directory, file);
+    const int fd = open(path, flags | O_CLOEXEC, 0600);
 
     return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s in %s", file, p->directory);
 }
@@ -325,7 +325,7 @@ static int run_command(struct class_test *p, const char *role, struct command *c
 int class_test_upload(struct class_test *p, const char *role, const char *file,
                       struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
+    dc_autofree char *path = dc_xasprintf("%s/%s", p->directory, file);
     char name[CLASS_TEST_NAME_SIZE];
     struct command c = {{"decant", "upload", path}, 3};
 
@@ -336,7 +336,7 @@ int class_test_upload(struct class_test *p, const char *role, const char *file,
 int class_test_download(struct class_test *p, const char *role, const char *file,
                         const char *format, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
+    dc_autofree char *path = dc_xasprintf("%s/%s", p->directory, file);
     char name[CLASS_TEST_NAME_SIZE];
     struct command c = {{"decant", "download", class_test_make_name(p, role, name)}, 3};
 

@@ -86,10 +86,9 @@ int class_test_record(struct class_test *p, struct dc_err *err)
     size_t i;
 
     json_array_foreach (p->advice, i, item)
-        if (dc_json_bool(item, "measured") && !dc_json_bool(item, "recorded") &&
-            json_object_set(annotations, dc_json_str(item, "annotation"),
-                            json_object_get(item, "value")) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "annotations");
+        if (dc_json_bool(item, "measured") && !dc_json_bool(item, "recorded"))
+            (void)json_object_set(annotations, dc_json_str(item, "annotation"),
+                                  json_object_get(item, "value"));
     if (!p->settings->record || json_object_size(annotations) == 0)
         return 0;
     /* The UID makes the patch fail if the StorageClass has been replaced. */
@@ -115,7 +114,7 @@ static json_t *list_driver_annotations(const struct class_test *p)
 }
 
 /* Users publish these reports, so omit the values of the StorageClass's parameters. */
-static void add_json(struct class_test *p, struct dc_buf *page)
+static json_t *make_json_report(struct class_test *p)
 {
     dc_autojson json_t *node = NULL;
     json_t *parameters = json_array(), *value;
@@ -126,19 +125,15 @@ static void add_json(struct class_test *p, struct dc_buf *page)
         (void)json_array_append_new(parameters, json_string(key));
     if (p->node[0])
         (void)class_test_get_object(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
-    dc_autojson json_t *report =
-        json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO so so}", "storageClass",
-                  dc_name(p->class), "provisioner", dc_json_str(p->class, "provisioner"),
-                  "parameters", parameters, "versions", "decant", DECANT_VERSION, "kubelet",
-                  dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
-                  dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
-                  dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks",
-                  p->lines, "settings", p->advice, "retained", p->retained, "traits",
-                  cli_describe_traits(p->class, p->csi_drivers), "driverAnnotations",
-                  list_driver_annotations(p));
-    dc_autofree char *text = cli_format_json(report);
-
-    page->failed = !text || !dc_buf_adds(page, text);
+    return json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO so so}", "storageClass",
+                     dc_name(p->class), "provisioner", dc_json_str(p->class, "provisioner"),
+                     "parameters", parameters, "versions", "decant", DECANT_VERSION, "kubelet",
+                     dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
+                     dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
+                     dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks",
+                     p->lines, "settings", p->advice, "retained", p->retained, "traits",
+                     cli_describe_traits(p->class, p->csi_drivers), "driverAnnotations",
+                     list_driver_annotations(p));
 }
 
 static void add_traits(const struct class_test *p, struct dc_buf *page)
@@ -152,7 +147,6 @@ static void add_traits(const struct class_test *p, struct dc_buf *page)
         (void)dc_buf_addf(page, "%-25s %-12s %s\n", dc_json_text_or_empty(item, "trait"),
                           dc_json_text_or_empty(item, "value"),
                           dc_json_text_or_empty(item, "source"));
-    page->failed |= !traits;
 }
 
 static void add_settings(const struct class_test *p, bool recorded, struct dc_buf *page)
@@ -181,7 +175,6 @@ static void add_driver_annotations(const struct class_test *p, struct dc_buf *pa
     const char *key;
     json_t *value;
 
-    page->failed |= !annotations;
     if (json_object_size(annotations) == 0)
         return;
     (void)dc_buf_addf(page,
@@ -191,7 +184,7 @@ static void add_driver_annotations(const struct class_test *p, struct dc_buf *pa
     json_object_foreach (annotations, key, value) {
         dc_autofree char *quoted = json_dumps(value, JSON_ENCODE_ANY);
 
-        page->failed |= !quoted || !dc_buf_addf(page, "    %s: %s\n", key, quoted);
+        (void)dc_buf_addf(page, "    %s: %s\n", key, quoted);
     }
 }
 
@@ -214,11 +207,9 @@ int class_test_print_report(struct class_test *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
 
-    if (p->settings->output == CLI_OUTPUT_JSON) {
-        add_json(p, &page);
-    } else {
-        add_traits(p, &page);
-        add_advice(p, &page);
-    }
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "report") : cli_print(page.data, err);
+    if (p->settings->output == CLI_OUTPUT_JSON)
+        return cli_print_json(make_json_report(p), err);
+    add_traits(p, &page);
+    add_advice(p, &page);
+    return cli_print_page(&page, err);
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "cli/doctor/support/redact.h"
 #include "cli/doctor/support/tarball.h"
 #include "decant/decant.h"
@@ -115,17 +116,18 @@ static bool can_continue(const struct bundle *b)
     return b->err->kind == DC_OK && !b->session->interrupted;
 }
 
-/* Add a file to the archive. A NULL name or text means that memory ran out. */
+/* Add a file to the archive. `redacted` is NULL if the redaction has failed. */
 static void add_file(struct bundle *b, const char *name, const char *redacted)
 {
-    dc_autofree char *path = name ? dc_asprintf("decant-support/%s", name) : NULL;
+    dc_autofree char *path = dc_xasprintf("decant-support/%s", name);
 
     if (!can_continue(b))
         return;
-    if (path && redacted)
+    if (redacted)
         (void)cli_add_to_tarball(&b->tarball, path, redacted, b->err);
     else
-        (void)dc_fail(b->err, DC_NO_MEMORY, 0, "support bundle");
+        (void)dc_fail(b->err, DC_BAD_INPUT, 0,
+                      "cannot redact %s: it is too large, or is not valid UTF-8", name);
 }
 
 static void add_text(struct bundle *b, const char *name, const char *text)
@@ -178,15 +180,12 @@ static void add_log(struct bundle *b, const json_t *pod, const char *container, 
     if (!can_continue(b) || !dc_kube_is_name(container) ||
         dc_kube_path(&ref, &path, b->err) != 0)
         return;
-    dc_autofree char *name = dc_asprintf("logs/%s/%s/%s%s.log", ref.ns, ref.name, container,
-                                         previous ? ".previous" : "");
-    dc_autofree char *query = dc_asprintf("%s?container=%s&tailLines=%d%s", path, container,
-                                          LOG_LINES, previous ? "&previous=true" : "");
+    dc_autofree char *name = dc_xasprintf("logs/%s/%s/%s%s.log", ref.ns, ref.name, container,
+                                          previous ? ".previous" : "");
+    dc_autofree char *query = dc_xasprintf("%s?container=%s&tailLines=%d%s", path, container,
+                                           LOG_LINES, previous ? "&previous=true" : "");
 
-    if (!name || !query)
-        (void)dc_fail(b->err, DC_NO_MEMORY, 0, "support bundle");
-    else if (dc_kube_get_text(b->session->kube, query, &b->session->interrupted, &log, &why) ==
-             0)
+    if (dc_kube_get_text(b->session->kube, query, &b->session->interrupted, &log, &why) == 0)
         add_text(b, name, log.data);
     else
         record_missing(b, name, &why);
@@ -240,8 +239,6 @@ static int write_bundle(struct bundle *b, const char *path, const struct cli_fin
 {
     dc_autojson json_t *report = cli_findings_json(findings);
 
-    if (!b->redactor || !b->uids || !b->missing)
-        return dc_fail(b->err, DC_NO_MEMORY, 0, "support bundle");
     if (cli_create_tarball(&b->tarball, path, b->err) != 0)
         return -1;
     add_json(b, "doctor.json", report);

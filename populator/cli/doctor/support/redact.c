@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/text_list.h"
 
@@ -74,13 +75,12 @@ struct cli_redactor {
 
 struct cli_redactor *cli_new_redactor(void)
 {
-    struct cli_redactor *r = calloc(1, sizeof *r);
+    struct cli_redactor *r = dc_xcalloc(1, sizeof *r);
 
-    for (; r && r->n < DC_LEN(patterns); r->n++)
-        if (regcomp(&r->compiled[r->n], patterns[r->n], REG_EXTENDED | REG_ICASE) != 0) {
-            cli_free_redactor(r);
-            return NULL;
-        }
+    /* The patterns are valid, so regcomp() can only run out of memory. */
+    for (; r->n < DC_LEN(patterns); r->n++)
+        if (regcomp(&r->compiled[r->n], patterns[r->n], REG_EXTENDED | REG_ICASE) != 0)
+            return dc_xcheck(NULL);
     return r;
 }
 
@@ -100,7 +100,7 @@ static char *replace_matches(const regex_t *pattern, const char *line)
     int rc = regexec(pattern, line, DC_LEN(match), match, 0);
 
     if (rc == REG_NOMATCH)
-        return strdup(line);
+        return dc_xstrdup(line);
     while (rc == 0) {
         (void)dc_buf_add(&out, line, (size_t)match[2].rm_so);
         (void)dc_buf_adds(&out, line[match[2].rm_so] == '=' ? "=" REDACTED : REDACTED);
@@ -115,10 +115,10 @@ char *cli_redact_text(const struct cli_redactor *r, const char *text)
     dc_autobuf struct dc_buf out = DC_BUF(TEXT_MAX);
 
     if (!text[0])
-        return strdup("");
+        return dc_xstrdup("");
     while (text[0]) {
         const size_t len = strcspn(text, "\n");
-        dc_autofree char *line = strndup(text, len);
+        dc_autofree char *line = dc_xstrndup(text, len);
 
         for (size_t i = 0; line && i < r->n; i++) {
             dc_autofree char *before = line;

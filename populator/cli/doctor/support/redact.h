@@ -5,7 +5,10 @@
 
 struct cli_redactor;
 
-/* All functions return NULL if they run out of memory, and never anything unredacted. */
+/*
+ * The redacting functions return NULL if they fail, as for a text that is too large, and never
+ * anything unredacted.
+ */
 struct cli_redactor *cli_new_redactor(void);
 void cli_free_redactor(struct cli_redactor *r); /* NULL is allowed. */
 

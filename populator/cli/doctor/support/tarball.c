@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 
 static int fail_to_write(const struct cli_tarball *t, int error, struct dc_err *err)
@@ -22,23 +23,21 @@ int cli_create_tarball(struct cli_tarball *t, const char *path, struct dc_err *e
                               .fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
     if (t->fd < 0)
         return fail_to_write(t, errno, err);
-    t->archive = archive_write_new();
-    if (t->archive && archive_write_set_format_pax_restricted(t->archive) == ARCHIVE_OK &&
+    t->archive = dc_xcheck(archive_write_new());
+    if (archive_write_set_format_pax_restricted(t->archive) == ARCHIVE_OK &&
         archive_write_add_filter_gzip(t->archive) == ARCHIVE_OK &&
         archive_write_open_fd(t->archive, t->fd) == ARCHIVE_OK)
         return 0;
-    (void)fail_to_write(t, t->archive ? archive_errno(t->archive) : ENOMEM, err);
+    (void)fail_to_write(t, archive_errno(t->archive), err);
     return cli_finish_tarball(t, err);
 }
 
 int cli_add_to_tarball(struct cli_tarball *t, const char *name, const char *text,
                        struct dc_err *err)
 {
-    struct archive_entry *entry = archive_entry_new();
+    struct archive_entry *entry = dc_xcheck(archive_entry_new());
     const size_t len = strlen(text);
 
-    if (!entry)
-        return fail_to_write(t, ENOMEM, err);
     archive_entry_set_pathname(entry, name);
     archive_entry_set_mode(entry, AE_IFREG | 0600);
     archive_entry_set_size(entry, (la_int64_t)len);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/secret_text.h"
 #include "base/text/text_list.h"
@@ -110,8 +111,7 @@ static int read_workload(struct creation *c, struct dc_err *err)
     return find_kind(stored, &ref.kind, err) != 0 ? -1 : get_object(c, ref, &c->workload, err);
 }
 
-static int report_object(struct creation *c, const json_t *object, const char *action,
-                         struct dc_err *err)
+static void report_object(struct creation *c, const json_t *object, const char *action)
 {
     const char *kind = dc_json_text_or_empty(object, "kind");
 
@@ -119,10 +119,8 @@ static int report_object(struct creation *c, const json_t *object, const char *a
         copy_print_line(stdout, "%s %s: %s", kind, name_of(object),
                         strcmp(action, "filled") == 0 ? "populated" : action);
     (void)fflush(stdout); /* Write errors are checked before the command exits. */
-    if (json_array_append_new(c->items, json_pack("{ss ss ss}", "kind", kind, "name",
-                                                  name_of(object), "action", action)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "result");
-    return 0;
+    (void)json_array_append_new(c->items, json_pack("{ss ss ss}", "kind", kind, "name",
+                                                    name_of(object), "action", action));
 }
 
 /* --- Checking for conflicts --- */
@@ -213,12 +211,14 @@ static int check_credentials(struct creation *c, json_t *credentials, struct dc_
             name_of(credentials), c->objects->key);
         return 0;
     }
-    if (existing)
-        return report_object(c, credentials, "exists", err);
-    if (has_data)
-        return json_array_append(c->missing, credentials) == 0
-                   ? 0
-                   : dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    if (existing) {
+        report_object(c, credentials, "exists");
+        return 0;
+    }
+    if (has_data) {
+        (void)json_array_append(c->missing, credentials);
+        return 0;
+    }
     return dc_fail(
         err, DC_NOT_FOUND, 0,
         "the volumes are read with %s %.100s, which namespace %s lacks; create it, or %s",
@@ -230,7 +230,7 @@ static int check_credentials(struct creation *c, json_t *credentials, struct dc_
 }
 
 /* Check a PVC that an earlier recovery of this backup has created. */
-static int check_recovered_claim(struct creation *c, const json_t *claim, struct dc_err *err)
+static void check_recovered_claim(struct creation *c, const json_t *claim)
 {
     const json_t *stored = backups_find_workload(c->objects->documents);
 
@@ -241,14 +241,13 @@ static int check_recovered_claim(struct creation *c, const json_t *claim, struct
                         "decant backups recover: PVC %s is left over from an earlier %s %s, "
                         "which may have changed its data",
                         name_of(claim), dc_json_text_or_empty(stored, "kind"), name_of(stored));
-        return 0;
+        return;
     }
     c->continues_earlier_run = true;
     if (dc_json_str(claim, "spec.volumeName") &&
-        (!stored || c->workload || backups_had_unrelated_workload(claim)) &&
-        json_array_append_new(c->recovered_earlier, json_string(name_of(claim))) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
-    return report_object(c, claim, "exists", err);
+        (!stored || c->workload || backups_had_unrelated_workload(claim)))
+        (void)json_array_append_new(c->recovered_earlier, json_string(name_of(claim)));
+    report_object(c, claim, "exists");
 }
 
 static int check_document(struct creation *c, json_t *document, struct dc_err *err)
@@ -260,16 +259,20 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
         get_object(c, (struct dc_kube_ref){kind, c->ns, name_of(document), NULL}, &existing,
                    err) != 0)
         return -1;
-    if (!existing)
-        return json_array_append(c->missing, document) == 0
-                   ? 0
-                   : dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    if (!existing) {
+        (void)json_array_append(c->missing, document);
+        return 0;
+    }
     const enum backups_existing is = backups_compare(document, existing);
-    if (is == BACKUPS_SAME && kind == DC_KUBE_PVC)
-        return check_recovered_claim(c, existing, err);
+    if (is == BACKUPS_SAME && kind == DC_KUBE_PVC) {
+        check_recovered_claim(c, existing);
+        return 0;
+    }
     c->has_conflicting_claim |= is == BACKUPS_OTHER_DATA && kind == DC_KUBE_PVC;
-    if (is == BACKUPS_SAME || (is == BACKUPS_DIFFERS && c->settings->keep_existing))
-        return report_object(c, document, is == BACKUPS_SAME ? "exists" : "kept", err);
+    if (is == BACKUPS_SAME || (is == BACKUPS_DIFFERS && c->settings->keep_existing)) {
+        report_object(c, document, is == BACKUPS_SAME ? "exists" : "kept");
+        return 0;
+    }
     c->conflicts++;
     copy_print_line(
         stderr, "decant backups recover: %s %s %s", dc_kube_resource(kind)->kind,
@@ -366,9 +369,10 @@ static int create_namespace(struct creation *c, struct dc_err *err)
         dc_err_clear(err);
         return 0;
     }
-    return cli_send_request(&c->session, &create, &made, err) == DC_KUBE_DONE
-               ? report_object(c, body, "created", err)
-               : -1;
+    if (cli_send_request(&c->session, &create, &made, err) != DC_KUBE_DONE)
+        return -1;
+    report_object(c, body, "created");
+    return 0;
 }
 
 /*
@@ -397,8 +401,8 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
                            dry_run ? "%s %s would be refused, so no object was created"
                                    : "%s %s was not created; run the same command to continue",
                            dc_json_text_or_empty(object, "kind"), name_of(object));
-        if (!dry_run && report_object(c, object, "created", err) != 0)
-            return -1;
+        if (!dry_run)
+            report_object(c, object, "created");
         if (!dry_run && dc_json_bool(object, "spec.suspend") &&
             create.ref.kind == DC_KUBE_WORKLOADSNAPSHOT)
             cli_notify(&c->session,
@@ -433,8 +437,6 @@ static int tie_claim_to_workload(struct creation *c, const char *name, struct dc
     dc_autojson json_t *body = backups_build_workload_patch(claim, c->workload);
     const struct dc_kube_request patch = {
         .verb = DC_KUBE_MERGE_PATCH, .ref = ref, .body = body};
-    if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
     return cli_send_request(&c->session, &patch, &made, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
@@ -500,7 +502,9 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
         *ret_moved || w->populated || is.done > w->done || is.progress_s != w->progress_s;
     w->progress_s = is.progress_s;
     w->done = DC_MAX(w->done, is.done);
-    return w->populated ? report_object(c, claim, "filled", err) : 0;
+    if (w->populated)
+        report_object(c, claim, "filled");
+    return 0;
 }
 
 struct progress {
@@ -637,14 +641,12 @@ static enum cli_progress check_recovery(void *arg, struct dc_buf *state, struct 
 static int await_recovery(struct creation *c, struct dc_err *err)
 {
     dc_autofree struct watched *all =
-        calloc(json_array_size(c->objects->documents), sizeof *all);
+        dc_xcalloc(json_array_size(c->objects->documents), sizeof *all);
     struct progress p = {.creation = c,
                          .all = all,
                          .last_progress_ms = dc_clock_ms(),
                          .last_busy_ms = dc_clock_ms()};
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
     cli_set_interrupt_message(
         &c->session,
         "The recovery continues in the cluster, unless you delete the objects "
@@ -662,8 +664,8 @@ static void print_result(struct creation *c)
 
     if (json_array_size(c->recovered_earlier) > 0) {
         dc_autofree char *advice =
-            is_restorable(c) ? dc_asprintf(". To roll them back, run: " RESTORE_COMMAND, backup,
-                                           c->session.kubectl_options)
+            is_restorable(c) ? dc_xasprintf(". To roll them back, run: " RESTORE_COMMAND,
+                                            backup, c->session.kubectl_options)
                              : NULL;
 
         copy_print_line(stdout,
@@ -692,8 +694,7 @@ static int run_creation(struct creation *c, struct dc_err *err)
     if (cli_session_open(&c->session, cluster, err) != 0)
         return -1;
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
-    if (!backups_annotate_unused(c->objects->documents))
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    backups_annotate_unused(c->objects->documents);
     if (read_workload(c, err) != 0 ||
         backups_choose_instance_types(&c->session, c->objects->documents, err) != 0 ||
         check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||

@@ -13,7 +13,7 @@
 
 #include "archive/entry_path.h"
 #include "archive/xattrs.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "copy/report.h"
 
@@ -77,10 +77,8 @@ static int create_temporary_directory(struct backups_directory *d, struct dc_err
 
     while (len > 1 && d->to[len - 1] == '/')
         len--;
-    dc_autofree char *part = dc_asprintf("%.*s.part-XXXXXX", (int)len, d->to);
+    dc_autofree char *part = dc_xasprintf("%.*s.part-XXXXXX", (int)len, d->to);
     d->links = json_object();
-    if (!part || !d->links)
-        return dc_fail(err, DC_NO_MEMORY, 0, "--to");
     if (!mkdtemp(part))
         return dc_fail(err, DC_DEVICE, errno, "--to %s", d->to);
     if (tree_open(part, &d->tree, err) != 0) {
@@ -148,10 +146,8 @@ static int save_hard_link(struct backups_directory *d, const char *path, const c
         return tree_make_link(&d->tree, path, inside, err);
     if (!json_object_get(d->links, target))
         (void)json_object_set_new_nocheck(d->links, target, json_array());
-    return json_array_append_new(json_object_get(d->links, target),
-                                 json_string_nocheck(path)) == 0
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "hard links");
+    (void)json_array_append_new(json_object_get(d->links, target), json_string_nocheck(path));
+    return 0;
 }
 
 int backups_directory_add(struct backups_directory *d, struct dc_tar_entries *tar,

@@ -17,6 +17,7 @@
 #include "archive/tar_entries.h"
 #include "base/num.h"
 #include "base/system/part_file.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
@@ -261,8 +262,8 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
         return -1;
     r->found = SAVED;
     archive_entry_free(r->header);
-    r->header = archive_entry_clone(e->header);
-    return r->header ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "metadata of the file");
+    r->header = dc_xcheck(archive_entry_clone(e->header));
+    return 0;
 }
 
 static int save_hard_link_target(struct reading *r, struct dc_tar_entries *tar,
@@ -312,12 +313,10 @@ static int save_under_new_name(struct reading *r, struct dc_part_file *part, str
 static int extract_file(struct reading *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
-    dc_autofree char *to = strndup(s->to, strlen(s->to) - dc_ends_with(s->to, "/"));
+    dc_autofree char *to = dc_xstrndup(s->to, strlen(s->to) - dc_ends_with(s->to, "/"));
     struct dc_part_file part = {0};
     struct stat st;
 
-    if (!to)
-        return dc_fail(err, DC_NO_MEMORY, 0, "--to");
     if (lstat(s->to, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0,
                        "%s exists, and is not replaced; choose another name for --to", s->to);
@@ -348,8 +347,8 @@ static int extract_file(struct reading *r, struct dc_err *err)
 static int print_file(struct reading *r, struct dc_err *err)
 {
     const char *tmp = getenv("TMPDIR"), *directory = tmp && tmp[0] ? tmp : "/var/tmp";
-    dc_autofree char *path = dc_asprintf("%s/decant-XXXXXX", directory);
-    dc_autoclose int fd = path ? mkostemp(path, O_CLOEXEC) : -1;
+    dc_autofree char *path = dc_xasprintf("%s/decant-XXXXXX", directory);
+    dc_autoclose int fd = mkostemp(path, O_CLOEXEC);
     char data[BUFSIZ];
     ssize_t n;
 

@@ -7,8 +7,8 @@
 #include "catalogue/catalogue.h"
 
 /*
- * Returns a new array of the volumes of which `b` holds the last copy, or NULL if out of
- * memory. It is empty for a schedule's latest backup. Only backups with `is_ours` count.
+ * Returns a new array of the volumes of which `b` holds the last copy. It is empty for a
+ * schedule's latest backup. Only backups with `is_ours` count.
  */
 json_t *backups_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
 /* Prints a line for each volume of which `b` holds the last copy. */

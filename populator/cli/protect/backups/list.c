@@ -204,9 +204,7 @@ static int print_table(const struct backups_store *store, const json_t *rows,
         (void)dc_buf_adds(&out, "This prefix also contains backups: ");
         cli_text_wrap(&out, directory, 0, 0);
     }
-    if (out.failed)
-        return dc_fail(err, DC_NO_MEMORY, 0, "table");
-    if (cli_print(out.data, err) != 0)
+    if (cli_print_page(&out, err) != 0)
         return -1;
     dc_catalogue_foreach (&store->catalogue, b)
         backups_print_last_copies(&store->catalogue, b);
@@ -230,7 +228,7 @@ static int print_catalogue(struct backups_store *store, json_t *all, struct dc_e
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
         if (json_array_append_new(items, as_json ? describe_backup(c, b) : make_row(c, b)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+            return cli_fail_invalid_text(err, "the name or description of a backup");
     }
     return as_json ? 0 : print_table(store, items, err);
 }
@@ -251,8 +249,7 @@ static int print_status(const struct backups_store *store, json_t *all, struct d
         "decant backups list: the bucket cannot be reached from this computer, so this "
         "list is from the status of VolumeExport %s",
         dc_name(store->export.object));
-    if (!items || json_array_extend(all, items) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    (void)json_array_extend(all, items);
     if (store->settings->output == CLI_OUTPUT_JSON)
         return 0;
     json_array_foreach (items, i, item) {
@@ -269,7 +266,7 @@ static int print_status(const struct backups_store *store, json_t *all, struct d
                             base ? base : "-", dc_json_text_or_empty(item, "problem")));
     }
     format_rows(rows, &out);
-    return out.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(out.data, err);
+    return cli_print_page(&out, err);
 }
 
 /* A status covers neither earlier versions nor a bucket that the cluster cannot read. */

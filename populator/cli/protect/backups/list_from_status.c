@@ -47,13 +47,12 @@ static json_t *describe_entry(const json_t *export, const json_t *entry)
 
 json_t *backups_list_from_status(const json_t *export, const char *name)
 {
-    dc_autojson json_t *items = json_array();
+    json_t *items = json_array();
     const json_t *entry;
     size_t i;
 
     json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
-        if ((!name || dc_json_text_is(entry, "name", name)) &&
-            json_array_append_new(items, describe_entry(export, entry)) != 0)
-            return NULL;
-    return dc_steal(items);
+        if (!name || dc_json_text_is(entry, "name", name))
+            (void)json_array_append_new(items, describe_entry(export, entry));
+    return items;
 }

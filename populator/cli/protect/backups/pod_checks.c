@@ -20,12 +20,10 @@
 /* A pod may be waiting for a new node, or crashing until its database is up. */
 #define FAILING_S 60
 
-/*
- * Appends a json_sprintf() text. Out of memory, null takes its place, so that it still counts.
- */
+/* Takes ownership of `text`. */
 static void add_problem(struct backups_pod_checks *c, json_t *text)
 {
-    (void)json_array_append_new(c->problems, text ? text : json_null());
+    (void)json_array_append_new(c->problems, text);
 }
 
 static bool is_kind(const json_t *workload, const char *kind)
@@ -113,10 +111,8 @@ static int check_references(struct backups_pod_checks *c, struct dc_err *err)
     size_t i;
 
     (void)json_object_del(get_pod_spec(workload), "imagePullSecrets");
-    dc_autojson json_t *references = workload ? dc_workload_find_references(workload) : NULL;
+    dc_autojson json_t *references = dc_workload_find_references(workload);
 
-    if (!references)
-        return dc_fail(err, DC_NO_MEMORY, 0, "references");
     json_array_foreach (references, i, each)
         if (check_object(c,
                          is_kind(each, "Secret")      ? DC_KUBE_SECRET
@@ -144,7 +140,7 @@ static int check_pull_secrets(struct backups_pod_checks *c, struct dc_err *err)
 
 /* --- Admission --- */
 
-/* Builds a pod as the workload's controller would. Returns NULL if out of memory. */
+/* Builds a pod as the workload's controller would. */
 static json_t *build_pod(const json_t *workload)
 {
     dc_autojson json_t *spec = json_deep_copy(get_pod_spec(workload));
@@ -152,11 +148,11 @@ static json_t *build_pod(const json_t *workload)
     size_t i;
 
     json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template)
-        if (!dc_json_find(json_object_get(spec, "volumes"), "name", dc_name(template)) &&
-            !dc_json_append(spec, "volumes",
-                            json_pack("{ss s{ss}}", "name", dc_name(template),
-                                      "persistentVolumeClaim", "claimName", dc_name(template))))
-            return NULL;
+        if (!dc_json_find(json_object_get(spec, "volumes"), "name", dc_name(template)))
+            (void)dc_json_append(spec, "volumes",
+                                 json_pack("{ss s{ss}}", "name", dc_name(template),
+                                           "persistentVolumeClaim", "claimName",
+                                           dc_name(template)));
     return json_pack("{ss ss s{ss sO* sO* s[{ss ss ss ss sb}]} sO}", "apiVersion", "v1", "kind",
                      "Pod", "metadata", "generateName", dc_name(workload), "labels",
                      dc_json_at(workload, "spec.template.metadata.labels"), "annotations",
@@ -177,8 +173,6 @@ static int check_admission(struct backups_pod_checks *c, struct dc_err *err)
                                          .body = pod,
                                          .dry_run = true}};
 
-    if (!pod)
-        return dc_fail(err, DC_NO_MEMORY, 0, "pod");
     cli_send_requests(c->session, &q, 1);
     const char *message = dc_json_text_or_empty(q.body, "message");
 
@@ -207,10 +201,9 @@ static int list_pods(struct backups_pod_checks *c, struct dc_err *err)
     dc_err_clear(err);
     c->pods = all ? json_array() : NULL;
     json_array_foreach (all, i, pod)
-        if ((dc_json_is_same_object(pod, c->workload) ||
-             dc_workload_pod_is_replica(pod, c->workload)) &&
-            json_array_append(c->pods, pod) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "pods");
+        if (dc_json_is_same_object(pod, c->workload) ||
+            dc_workload_pod_is_replica(pod, c->workload))
+            (void)json_array_append(c->pods, pod);
     return 0;
 }
 
@@ -309,10 +302,6 @@ enum cli_progress backups_check_pods(struct backups_pod_checks *c, struct dc_buf
 
     json_decref(c->problems);
     c->problems = json_array();
-    if (!c->problems) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "pods");
-        return CLI_FAILED;
-    }
     if (!c->workload)
         return CLI_DONE;
     if (list_pods(c, err) != 0 || check_references(c, err) != 0)

@@ -14,6 +14,7 @@
 #include "catalogue/prune.h"
 #include "chain/backup_names.h"
 #include "cli/common/confirm.h"
+#include "cli/common/text_output.h"
 #include "cli/protect/backups/last_copies.h"
 #include "cli/protect/backups/verify.h"
 #include "copy/report.h"
@@ -137,7 +138,7 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
         report_broken_links(p, b);
     if (json_array_append_new(p->items, json_pack("{ss sb ss?}", "name", b->name, "kept",
                                                   reason != NULL, "reason", reason)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "result");
+        return cli_fail_invalid_text(err, "the name or description of a backup");
     return 0;
 }
 
@@ -161,7 +162,7 @@ static int confirm_deletion(struct prune *p, struct dc_err *err)
         if (b->keep_reason)
             continue;
         if (json_array_append_new(p->confirmed, json_string(b->name)) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+            return cli_fail_invalid_text(err, "the name of a backup");
         if (!settings.yes)
             copy_print_line(stderr, "would delete  %s", b->name);
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -185,19 +186,20 @@ static int drop_damaged_imports(struct recover *r, struct dc_err *err)
         for (size_t k = json_array_size(documents); k-- > 0;)
             if (json_array_get(documents, k) == import)
                 (void)json_array_remove(documents, k);
-        if (json_array_append(r->objects.lost_volumes, json_object_get(volume, "name")) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+        (void)json_array_append(r->objects.lost_volumes, json_object_get(volume, "name"));
     }
     return 0;
 }
 
 /* --- Credentials for the Imports --- */
 
-static bool put_base64(json_t *data, const char *key, const char *text)
+static void put_base64(json_t *data, const char *key, const char *text)
 {
-    DC_AUTO(dc_secret_free) char *encoded = text ? dc_base64_encode(text, strlen(text)) : NULL;
+    if (!text)
+        return;
+    DC_AUTO(dc_secret_free) char *encoded = dc_xcheck(dc_base64_encode(text, strlen(text)));
 
-    return !text || (encoded && dc_json_put(data, key, json_string(encoded)));
+    (void)dc_json_put(data, key, json_string(encoded));
 }
 
 /*
@@ -205,7 +207,7 @@ static bool put_base64(json_t *data, const char *key, const char *text)
  * backup, whose credentials may be those of the lost cluster.
  *
  * Takes ownership of `data`. If that is NULL, the data in the backup is used; without either,
- * the object must already exist.
+ * the object must already exist. Returns false if `name` is not valid UTF-8.
  */
 static bool add_credential_object(struct recover *r, const char *kind, const char *name,
                                   json_t *data)
@@ -240,16 +242,17 @@ static bool add_credential_objects(struct recover *r, const struct credentials_n
     const char *token = own->token ? strchr(own->token, ' ') + 1 : NULL;
     dc_autojson json_t *keys = creates && own->user ? json_object() : NULL;
 
-    if (keys && (!put_base64(keys, "accessKeyId", own->user) ||
-                 !put_base64(keys, "secretKey", own->password) ||
-                 !put_base64(keys, "sessionToken", token)))
-        return false;
+    if (keys) {
+        put_base64(keys, "accessKeyId", own->user);
+        put_base64(keys, "secretKey", own->password);
+        put_base64(keys, "sessionToken", token);
+    }
     /* One Secret may hold both the credentials and the encryption key. */
     const bool is_shared =
         to->secret && to->key_secret && strcmp(to->secret, to->key_secret) == 0;
     dc_autojson json_t *key = creates && to->key_secret && !is_shared ? json_object() : NULL;
-    if ((key || (keys && is_shared)) && !put_base64(key ? key : keys, "key", own->key))
-        return false;
+    if (key || (keys && is_shared))
+        put_base64(key ? key : keys, "key", own->key);
     if (to->key_secret && !is_shared &&
         !add_credential_object(r, "Secret", to->key_secret, dc_steal(key)))
         return false;
@@ -295,7 +298,7 @@ static char *make_bucket_url(const struct backups_store *store)
     /* Remove the last path component, which is an object or a single backup. */
     if (!given || store->single_backup[0])
         end = (size_t)((const char *)memrchr(url, '/', end) - url);
-    return dc_asprintf("%.*s%s", (int)end, url, url + len);
+    return dc_xasprintf("%.*s%s", (int)end, url, url + len);
 }
 
 static int rewrite_objects(struct recover *r, struct dc_err *err)
@@ -308,8 +311,9 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
                      *text = dc_json_text(r->objects.documents);
     char hex[DC_SHA256_HEX];
 
-    if (!stored || !url || !text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (!stored)
+        return dc_fail(err, DC_CORRUPT, 0, "the manifests of %s contain no Import",
+                       r->backup->name);
     if (dc_sha256_hex(text, strlen(text), hex, err) != 0)
         return -1;
     const bool has_account = dc_json_str(stored, "s3.serviceAccountName") != NULL;
@@ -337,7 +341,10 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
         return -1;
     return bucket && backups_rewrite(&to, &r->manifests) && add_credential_objects(r, &names)
                ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+               : dc_fail(err, DC_BAD_INPUT, 0,
+                         "cannot recover %s: its manifests are incomplete, or an argument is "
+                         "not valid UTF-8",
+                         r->backup->name);
 }
 
 static int print_objects(struct recover *r, struct dc_err *err)
@@ -345,7 +352,6 @@ static int print_objects(struct recover *r, struct dc_err *err)
     const struct backups_settings *s = r->store.settings;
     dc_autobuf struct dc_buf text = DC_BUF(CLI_OUTPUT_MAX);
     dc_autojson json_t *all = json_array();
-    bool done = true;
     json_t *object;
     size_t i;
 
@@ -354,16 +360,16 @@ static int print_objects(struct recover *r, struct dc_err *err)
         return -1;
     }
     json_array_foreach (r->objects.credential_objects, i, object)
-        done =
-            done && (!json_object_get(object, "data") || json_array_append(all, object) == 0);
-    done = done && json_array_extend(all, r->objects.documents) == 0;
-    json_array_foreach (all, i, object)
-        done = done &&
-               (!s->cluster.ns || dc_json_put(json_object_get(object, "metadata"), "namespace",
-                                              json_string(s->cluster.ns))) &&
-               dc_yaml_add_document(&text, object);
-    if (!done)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+        if (json_object_get(object, "data"))
+            (void)json_array_append(all, object);
+    (void)json_array_extend(all, r->objects.documents);
+    json_array_foreach (all, i, object) {
+        if (s->cluster.ns && !dc_json_put(json_object_get(object, "metadata"), "namespace",
+                                          json_string(s->cluster.ns)))
+            return cli_fail_invalid_text(err, "--namespace");
+        if (!dc_yaml_add_document(&text, object))
+            return dc_fail(err, DC_EXHAUSTED, 0, "the manifests are too large to print");
+    }
     if (s->output == CLI_OUTPUT_JSON && !cli_uses_yaml())
         return cli_print_json(
             json_pack("{ss ss sO}", "apiVersion", "v1", "kind", "List", "items", all), err);

@@ -28,19 +28,17 @@ const json_t *backups_find_workload(const json_t *documents)
     return workload;
 }
 
-bool backups_annotate_unused(json_t *documents)
+void backups_annotate_unused(json_t *documents)
 {
-    bool ok = true;
     json_t *claim;
     size_t i;
 
     json_array_foreach (documents, i, claim) {
         if (dc_json_text_is(claim, "kind", "PersistentVolumeClaim"))
-            ok &= dc_json_put(
+            (void)dc_json_put(
                 dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
                 DC_ANNOTATION_RECOVERED_FOR, json_string(NO_WORKLOAD));
     }
-    return ok;
 }
 
 static bool has_annotation(const json_t *object, const char *key, const char *value)

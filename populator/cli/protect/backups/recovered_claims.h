@@ -9,8 +9,8 @@
 /* Returns the workload among a backup's manifests, or NULL. */
 const json_t *backups_find_workload(const json_t *documents);
 
-/* Annotates the manifests' PVCs as waiting for their workload. False means out of memory. */
-bool backups_annotate_unused(json_t *documents);
+/* Annotates the manifests' PVCs as waiting for their workload. */
+void backups_annotate_unused(json_t *documents);
 
 /* Whether an earlier recovery kept a workload that did not reference the PVC at that time. */
 bool backups_had_unrelated_workload(const json_t *claim);
@@ -23,6 +23,6 @@ bool backups_has_outlived_workload(const json_t *claim, const json_t *workload);
 
 /*
  * Returns the merge patch that records the PVC's workload, and gives a VM the PVCs that the
- * original VM owned. NULL means out of memory.
+ * original VM owned.
  */
 json_t *backups_build_workload_patch(const json_t *claim, const json_t *workload);

@@ -114,13 +114,13 @@ static int use_namespaced_copy(const struct choice *c, struct dc_err *err)
         return -1;
     const bool is_free = ref.name && (!existing || is_from_same_backup(existing, c->vm));
 
-    if ((is_free && !dc_json_put(metadata, "name", json_string(ref.name))) ||
-        json_object_update_new(
-            c->revision, json_pack("{ss ss sO*}", "apiVersion", r->api_version, "kind", r->kind,
-                                   "spec", dc_json_at(c->revision, "data.spec"))) != 0 ||
-        !dc_json_put(json_object_get(c->vm, "spec"), dc_workload_matcher(c->index),
-                     json_pack("{ss ss}", "kind", r->kind, "name", dc_name(c->revision))))
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    if (is_free)
+        (void)dc_json_put(metadata, "name", json_string(ref.name));
+    (void)json_object_update_new(c->revision, json_pack("{ss ss sO*}", "apiVersion",
+                                                        r->api_version, "kind", r->kind, "spec",
+                                                        dc_json_at(c->revision, "data.spec")));
+    (void)dc_json_put(json_object_get(c->vm, "spec"), dc_workload_matcher(c->index),
+                      json_pack("{ss ss}", "kind", r->kind, "name", dc_name(c->revision)));
     (void)json_object_del(c->revision, "data");
     (void)json_object_del(c->revision, "revision");
     (void)json_object_del(metadata, "labels");
@@ -259,8 +259,9 @@ int backups_restore_uuid(struct cli_session *s, const json_t *vm, const json_t *
 {
     dc_autojson json_t *wanted = json_deep_copy(vm);
 
-    if (!wanted || !dc_vm_update_uuid(wanted, stored))
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    if (!dc_vm_update_uuid(wanted, stored))
+        return dc_fail(err, DC_INTERNAL, 0, "cannot compute the firmware UUID of VM %s",
+                       dc_name(vm));
     if (json_equal(wanted, vm))
         return 0;
     json_t *firmware = dc_json_at(wanted, "spec.template.spec.domain.firmware");

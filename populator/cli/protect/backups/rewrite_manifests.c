@@ -131,12 +131,12 @@ static bool rewrite_export(const struct backups_recovery *r, json_t *export)
                         "decant backups recover: once it is resumed, VolumeExport %s stores "
                         "its backups at %s instead of %s",
                         dc_name(export), url, written);
-    return dc_json_put(destination, "s3", json_deep_copy(r->place.bucket)) &&
-           dc_json_put(json_object_get(destination, "s3"), "url", json_string(url)) &&
-           (!lock ||
-            json_object_set(json_object_get(destination, "s3"), "objectLock", lock) == 0) &&
-           (!encryption || !r->place.key_secret ||
-            dc_json_put(encryption, "secretRef", json_string(r->place.key_secret)));
+    (void)dc_json_put(destination, "s3", json_deep_copy(r->place.bucket));
+    (void)dc_json_put(json_object_get(destination, "s3"), "url", json_string(url));
+    if (lock)
+        (void)json_object_set(json_object_get(destination, "s3"), "objectLock", lock);
+    return !encryption || !r->place.key_secret ||
+           dc_json_put(encryption, "secretRef", json_string(r->place.key_secret));
 }
 
 bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m)
@@ -185,8 +185,8 @@ static bool has_same_contents(const json_t *wanted, const json_t *existing)
 {
     dc_autojson json_t *contents = json_deep_copy(wanted);
 
-    return json_object_del(contents, "metadata") == 0 &&
-           contains_all_fields(existing, contents);
+    (void)json_object_del(contents, "metadata");
+    return contains_all_fields(existing, contents);
 }
 
 enum backups_existing backups_compare(const json_t *wanted, const json_t *existing)

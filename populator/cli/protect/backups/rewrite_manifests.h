@@ -17,7 +17,10 @@ struct backups_recovery {
     const struct backups_store *store;
 };
 
-/* Rewrite the manifests in place for the new cluster. Returns false if out of memory. */
+/*
+ * Rewrite the manifests in place for the new cluster. Returns false if they are incomplete, or
+ * if a name or URL is not valid UTF-8.
+ */
 bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m);
 
 enum backups_existing {

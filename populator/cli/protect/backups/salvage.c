@@ -32,7 +32,8 @@ static void end_reading(struct reading *r)
 
 static int append_to_block(void *block, const void *data, size_t len, struct dc_err *err)
 {
-    return dc_buf_add(block, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "a block");
+    return dc_buf_add(block, data, len) ? 0
+                                        : dc_fail(err, DC_EXHAUSTED, 0, "a block is too large");
 }
 
 static int on_range_data(struct dc_call_range *range, const void *data, size_t len,

@@ -10,6 +10,7 @@
 
 #include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "cli/protect/backups/rewrite_manifests.h"
@@ -59,15 +60,15 @@ static const char *choose_class(const struct mapping *m, const char *old)
 
 /*
  * Set storageClassName in `spec`. `old` is the original StorageClass, or "" if the backup did
- * not record it. Returns false if out of memory.
+ * not record it. Returns false if `spec` is missing, or the new name is not valid UTF-8.
  */
 static bool set_class(struct mapping *m, json_t *spec, const char *old)
 {
     const bool is_new = old[0] && !dc_json_strings_contain(m->seen, old);
     const char *class = choose_class(m, old);
 
-    if (is_new && json_array_append_new(m->seen, json_string(old)) != 0)
-        return false;
+    if (is_new)
+        (void)json_array_append_new(m->seen, json_string(old));
     if (class)
         return dc_json_put(spec, CLASS, json_string(class));
     if (is_new)
@@ -130,26 +131,27 @@ static bool has_unchanged_template(const struct mapping *m, const json_t *claim,
  * Protect a PVC that differs from the user's manifest in an immutable field, as a move does.
  * A forced apply of that manifest would otherwise delete it.
  */
-static bool protect_changed_claim(const struct mapping *m, json_t *claim,
+static void protect_changed_claim(const struct mapping *m, json_t *claim,
                                   const json_t *original)
 {
     const char *class = dc_json_str(original, CLASS);
     const json_t *source = json_object_get(original, "dataSourceRef");
     const uint64_t size = dc_json_quantity(original, "storage");
-    dc_autobuf struct dc_buf fields = DC_BUF(DC_KIB);
 
     if (!class || has_unchanged_template(m, claim, class))
-        return true;
-    if (!dc_json_text_is(claim, "spec." CLASS, class))
-        (void)dc_buf_adds(&fields, ",spec." CLASS);
-    if (size > 0 && size < dc_json_quantity(claim, "spec.resources.requests.storage"))
-        (void)dc_buf_adds(&fields, ",spec.resources.requests.storage");
-    if (source && !json_equal(source, dc_json_at(claim, "spec.dataSourceRef")))
-        (void)dc_buf_adds(&fields, "," DC_WR_FIELD_SOURCE);
-    return !fields.failed &&
-           (fields.len == 0 ||
-            dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
-                        DC_WR_ANNOTATION_MOVED, json_string(fields.data + 1)));
+        return;
+    const bool has_grown =
+        size > 0 && size < dc_json_quantity(claim, "spec.resources.requests.storage");
+    const bool has_other_source =
+        source && !json_equal(source, dc_json_at(claim, "spec.dataSourceRef"));
+    dc_autofree char *fields = dc_xasprintf(
+        "%s%s%s", dc_json_text_is(claim, "spec." CLASS, class) ? "" : ",spec." CLASS,
+        has_grown ? ",spec.resources.requests.storage" : "",
+        has_other_source ? "," DC_WR_FIELD_SOURCE : "");
+
+    if (fields[0])
+        (void)dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
+                          DC_WR_ANNOTATION_MOVED, json_string(fields + 1));
 }
 
 static bool set_classes(struct mapping *m, json_t *document)
@@ -159,9 +161,12 @@ static bool set_classes(struct mapping *m, json_t *document)
     size_t i;
 
     (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
-    if (backups_is_claim(document))
-        return set_claim_class(m, document, dc_json_text_or_empty(original, CLASS)) &&
-               protect_changed_claim(m, document, original);
+    if (backups_is_claim(document)) {
+        if (!set_claim_class(m, document, dc_json_text_or_empty(original, CLASS)))
+            return false;
+        protect_changed_claim(m, document, original);
+        return true;
+    }
     json_array_foreach (dc_json_at(document, "spec.volumeClaimTemplates"), i, template)
         if (!set_claim_class(m, template, dc_json_text_or_empty(original, dc_name(template))))
             return false;
@@ -180,7 +185,10 @@ int backups_choose_classes(const struct dc_opt_list *given, const json_t *classe
 
     json_array_foreach (documents, i, document)
         if (!set_classes(&m, document))
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "cannot set the StorageClass of %s: its spec is missing, or "
+                           "--storage-class is not valid UTF-8",
+                           dc_name(document));
     for (i = 0; i < given->n; i++) {
         const char *word = given->item[i], *is = strchr(word, '=');
 

@@ -14,6 +14,7 @@
 #include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
@@ -55,7 +56,7 @@ char *backups_join_url(const char *url, const char *more)
 
     while (end > 0 && url[end - 1] == '/')
         end--;
-    return dc_asprintf("%.*s/%s%s", (int)end, url, more, url + len);
+    return dc_xasprintf("%.*s/%s%s", (int)end, url, more, url + len);
 }
 
 bool backups_is_import(const json_t *document)
@@ -92,10 +93,8 @@ static int resolve_local_directory(struct backups_store *store,
     if (copy_source_parse(as_source, &store->credentials, err) != 0)
         return -1;
     const char *mark = store->credentials.spec.url;
-    dc_autofree char *directory = strndup(mark, strlen(mark) - strlen(DC_BACKUP_OWNER));
-    store->credentials.spec.url = store->url = strdup(mark);
-    if (!directory || !store->url)
-        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    dc_autofree char *directory = dc_xstrndup(mark, strlen(mark) - strlen(DC_BACKUP_OWNER));
+    store->credentials.spec.url = store->url = dc_xstrdup(mark);
     if (access(directory, F_OK) != 0)
         return dc_fail(err, DC_NOT_FOUND, errno, "cannot open the directory %s", directory);
     if (strcmp(store->command, "recover") != 0 || store->settings->bucket_url)
@@ -138,8 +137,6 @@ static int resolve_url(struct backups_store *store, struct dc_err *err)
     dc_autofree char *word = backups_join_url(store->settings->url, DC_BACKUP_OWNER);
     char url[DC_OBJECT_URL_SIZE];
 
-    if (!word)
-        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
     if (strstr(word, "/" DC_BACKUP_MANIFESTS "/") ||
         strstr(word, "/" DC_BACKUP_MANIFESTS_AGE "/"))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -155,9 +152,7 @@ static int resolve_url(struct backups_store *store, struct dc_err *err)
         return -1;
     const bool has_server = !dc_is_object_url(store->credentials.spec.url);
     store->credentials.spec.url = store->url =
-        strdup(has_server ? url : store->credentials.spec.url);
-    if (!store->url)
-        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+        dc_xstrdup(has_server ? url : store->credentials.spec.url);
     return has_server ? copy_load_bucket_credentials(&as_source, &store->credentials, err) : 0;
 }
 
@@ -219,15 +214,14 @@ static int resolve_export(struct backups_store *store, struct dc_err *err)
     if (!store->resolved.name)
         store->resolved.name =
             store->export.backup ? store->export.backup : store->export.schedule;
-    dc_autofree char *prefix = dc_object_url_resolve(store->export.url);
-    dc_autofree char *marker = prefix ? backups_join_url(prefix, DC_BACKUP_OWNER) : NULL;
-    if (marker && dc_object_url_normalize(DC_STORE_S3, marker, url, err) != 0)
+    dc_autofree char *prefix = dc_xcheck(dc_object_url_resolve(store->export.url));
+    dc_autofree char *marker = backups_join_url(prefix, DC_BACKUP_OWNER);
+    if (dc_object_url_normalize(DC_STORE_S3, marker, url, err) != 0)
         return -1;
-    store->url = marker ? strdup(url) : NULL;
+    store->url = dc_xstrdup(url);
     store->credentials.spec =
         (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = store->url};
-    return store->url ? use_export_credentials(store, err)
-                      : dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    return use_export_credentials(store, err);
 }
 
 static int list_url(struct backups_store *store, const char *only, struct dc_err *err)
@@ -257,8 +251,8 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
  */
 static int list_parent(struct backups_store *store, struct dc_err *err)
 {
-    dc_autofree char *key = strdup(store->objects->path + store->objects->bucket_len);
-    char *end = key ? strrchr(key, '/') : NULL;
+    dc_autofree char *key = dc_xstrdup(store->objects->path + store->objects->bucket_len);
+    char *end = strrchr(key, '/');
 
     if (!end)
         return backups_fail(
@@ -533,9 +527,8 @@ static int add_pushed_volume(const struct backups_store *store, const struct dc_
     json_t *volume =
         json_pack("{ss ss+ s{s{ss}}}", "name", name, "object", name, DC_CHAIN_ENDING, "import",
                   "spec", "contentType", is_disk ? "kubevirt" : "archive");
-    return json_array_append_new(volumes, volume) == 0
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "volumes");
+    (void)json_array_append_new(volumes, volume);
+    return 0;
 }
 
 int backups_manifests_read(struct backups_store *store, struct dc_backup *b,

@@ -98,6 +98,5 @@ const char *backups_get_version_query(const struct backups_store *store, const j
 const char *backups_join_names(const json_t *names, char *ret, size_t size);
 /*
  * Append the path component `more` to a URL, keeping its fragment. The caller frees the result.
- * Returns NULL if out of memory.
  */
 char *backups_join_url(const char *url, const char *more);

@@ -43,12 +43,10 @@ static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64
 
         if (backups_volume_compare(store, b, volume, bytes, &problem, err) != 0)
             return -1;
-        if (problem.kind != DC_OK && warnings &&
-            json_array_append_new(
+        if (problem.kind != DC_OK && warnings)
+            (void)json_array_append_new(
                 warnings, json_sprintf("only the checksums of volume %s were verified: %s",
-                                       dc_json_text_or_empty(volume, "name"), problem.msg)) !=
-                0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "result");
+                                       dc_json_text_or_empty(volume, "name"), problem.msg));
     }
     return 0;
 }
@@ -162,7 +160,7 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
                               json_pack("{ss ss sI so sO}", "name", b->name, "state", result,
                                         "bytes", (json_int_t)bytes, "problem",
                                         copy_text_json(damage.msg), "warnings", warnings)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "result");
+        return cli_fail_invalid_text(err, "the name of a backup");
     return 0;
 }
 

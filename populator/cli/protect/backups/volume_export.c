@@ -13,6 +13,7 @@
 #include "catalogue/catalogue.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
+#include "cli/common/text_output.h"
 #include "kube/object.h"
 
 /*
@@ -36,7 +37,8 @@ static bool set_reference(json_t *object, const char *key, const char *name)
 
 /*
  * Returns a copy of an export's destination, in which --secret, --ca-config-map and
- * --key-secret replace the references. `export` may be NULL. Returns NULL if out of memory.
+ * --key-secret replace the references. `export` may be NULL. Returns NULL if an argument is not
+ * valid UTF-8.
  */
 static json_t *build_destination(const struct backups_settings *s, const json_t *export)
 {
@@ -64,7 +66,7 @@ static int read_credentials(struct cli_session *session, const struct backups_se
 
     e->destination = build_destination(s, e->object);
     if (!e->destination)
-        return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
+        return cli_fail_invalid_text(err, "an argument");
     const size_t n = dc_list_source_credential_refs(e->destination, needs);
 
     for (const struct dc_credential_ref *need = needs; need < needs + n; need++) {
@@ -113,11 +115,13 @@ static int match_unlisted_backup(struct cli_session *session, const char *backup
         return 0;
     if (cli_resolve_backups(session, NULL, &all, err) != 0)
         return -1;
-    json_array_foreach (all, i, match)
-        if (dc_backup_is_of_schedule(backup, dc_json_text_or_empty(match, "schedule")) &&
-            (!dc_json_put(match, "backup", json_string(backup)) ||
-             json_array_append(matches, match) != 0))
-            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    json_array_foreach (all, i, match) {
+        if (!dc_backup_is_of_schedule(backup, dc_json_text_or_empty(match, "schedule")))
+            continue;
+        if (!dc_json_put(match, "backup", json_string(backup)))
+            return cli_fail_invalid_text(err, "the name of the backup");
+        (void)json_array_append(matches, match);
+    }
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "archive/unpack.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "chain/names.h"
 #include "compare/archive_check.h"
@@ -44,7 +45,7 @@ static int open_volume(struct backups_store *store, const struct dc_backup *b,
         (void)dc_buf_adds(&path, b->name);
     if (!dc_buf_addf(&path, "/%s%s", dc_json_text_or_empty(volume, "object"),
                      backups_get_version_query(store, volume)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
+        return dc_fail(err, DC_EXHAUSTED, 0, "the path of a volume's object is too long");
     /*
      * A backup from `decant push` needs no separate checksum: its index has one for itself and
      * for each block.
@@ -145,9 +146,7 @@ int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_
     enum dc_pull got = DC_PULL_END;
 
     if (!v->buffer)
-        v->buffer = malloc(BUFFER_BYTES);
-    if (!v->buffer)
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
+        v->buffer = dc_xmalloc(BUFFER_BYTES);
     while (!v->ended) {
         span = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
         got = dc_stage_pull(v->top, &span, err);

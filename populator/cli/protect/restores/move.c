@@ -40,9 +40,10 @@ static json_t *build_move(struct cli_session *s, json_t *target)
                                   .spec = spec};
 
     (void)snprintf(stem, sizeof stem, "move-%.180s", dc_json_text_or_empty(target, "name"));
-    if (!spec || !cli_select_claims(spec, &o->claims) || !cli_target_workload(s, spec) ||
-        cli_set_accepted_losses(o, NULL, spec, &(struct dc_err){0}) != 0)
+    if (!spec || !cli_select_claims(spec, &o->claims))
         return NULL;
+    cli_target_workload(s, spec);
+    cli_set_accepted_losses(o, NULL, spec);
     return cli_restore_make(s->ns, &r, NULL, dc_clock_wall_ms());
 }
 
@@ -91,8 +92,7 @@ static int check_quotas(struct cli_session *s, const json_t *status, struct dc_e
     size_t i;
 
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
-        if (json_array_append(claims, json_object_get(volume, "claim")) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
+        (void)json_array_append(claims, json_object_get(volume, "claim"));
     return dc_check_quotas_for_changes(quotas, &(struct dc_claim_changes){.created = claims},
                                        err);
 }
@@ -160,9 +160,9 @@ static json_t *plan_move(struct cli_session *s, const json_t *move,
         dc_autojson json_t *stopping = json_deep_copy(move);
 
         refusal = (struct dc_ws_refusal){0};
-        if (dc_json_put(json_object_get(stopping, "spec"), "targetReadinessPolicy",
-                        json_string("StopTarget")))
-            status = dc_wr_build_initial_status(stopping, &checked, "", &refusal);
+        (void)dc_json_put(json_object_get(stopping, "spec"), "targetReadinessPolicy",
+                          json_string("StopTarget"));
+        status = dc_wr_build_initial_status(stopping, &checked, "", &refusal);
         /* Decant cannot stop every user of a PVC, such as a bare pod. */
         if (!is_refused_as_running(&refusal))
             (void)dc_fail(&found, DC_PRECONDITION, 0,
@@ -172,8 +172,9 @@ static json_t *plan_move(struct cli_session *s, const json_t *move,
         (void)cli_collect_failure(s, &found, err);
     }
     if (!status)
-        (void)dc_fail(&found, refusal.reason ? DC_PRECONDITION : DC_NO_MEMORY, 0, "%s",
-                      refusal.message);
+        (void)dc_fail(&found, DC_PRECONDITION, 0, "%s",
+                      refusal.reason ? refusal.message
+                                     : "cannot plan the move, because an object is incomplete");
     return cli_collect_failure(s, &found, err) == 0 ? dc_steal(status) : NULL;
 }
 
@@ -288,7 +289,7 @@ enum copy_exit cli_move(const struct cli_settings *settings)
         dc_autojson json_t *move = build_move(&p.session, target);
 
         (void)(move ? run_move(&p, move, &failed, &err)
-                    : dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore"));
+                    : cli_fail_invalid_text(&err, "an argument"));
     }
     if (p.joined && (p.has_succeeded || (!failed && err.kind == DC_OK)))
         print_edits_of_joined_move(&p);

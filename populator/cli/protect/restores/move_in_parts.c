@@ -84,9 +84,8 @@ int cli_remove_failed_move(struct cli_session *s, const json_t *move, struct dc_
     dc_autojson json_t *unnamed = json_deep_copy(move);
     json_t *metadata = json_object_get(unnamed, "metadata");
 
-    if (json_object_del(metadata, "name") != 0 ||
-        !dc_json_put(metadata, "generateName", json_string("move-")))
-        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    (void)json_object_del(metadata, "name");
+    (void)dc_json_put(metadata, "generateName", json_string("move-"));
     if (cli_validate_manifest(s, (struct cli_manifest){DC_KUBE_WORKLOADRESTORE, unnamed},
                               err) != 0 ||
         cli_delete_object(s, DC_KUBE_WORKLOADRESTORE, earlier, err) != 0)

@@ -122,7 +122,7 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
         warn_of_block_volumes(s, snapshot, spec);
     if (spec)
         return dc_steal(spec);
-    (void)dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    (void)cli_fail_invalid_text(err, "an argument");
     return NULL;
 }
 
@@ -281,7 +281,8 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
                        &p.session, dc_json_str(snapshot, "metadata.name"), snapshot, NULL)
                  : NULL;
     if (snapshot && !spec)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore");
+        (void)dc_fail(&err, DC_CORRUPT, 0, "WorkloadSnapshot %s is incomplete",
+                      dc_name(snapshot));
     if (spec && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
         char stem[CLI_NEW_NAME_SIZE];
         const struct cli_restore r = {.name = settings->name,

@@ -84,18 +84,18 @@ static bool may_be_replaced(const json_t *spec, const json_t *snapshot, const js
 }
 
 /* Add --again, --allow-mixed and --accept-loss to a spec. `snapshot` is NULL for a backup. */
-static bool add_consent(struct cli_session *s, const json_t *snapshot, json_t *spec)
+static void add_consent(struct cli_session *s, const json_t *snapshot, json_t *spec)
 {
     dc_autojson json_t *claims = s->settings->again ? cli_try_list(s, DC_KUBE_PVC) : NULL;
     const json_t *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim)
-        if (may_be_replaced(spec, snapshot, claim) &&
-            !dc_json_append(spec, "replaceClaimUIDs", json_string(dc_uid(claim))))
-            return false;
-    return (!s->settings->allow_mixed || dc_json_put(spec, "allowMixed", json_true())) &&
-           cli_set_accepted_losses(s->settings, NULL, spec, &(struct dc_err){0}) == 0;
+        if (may_be_replaced(spec, snapshot, claim))
+            (void)dc_json_append(spec, "replaceClaimUIDs", json_string(dc_uid(claim)));
+    if (s->settings->allow_mixed)
+        (void)dc_json_put(spec, "allowMixed", json_true());
+    cli_set_accepted_losses(s->settings, NULL, spec);
 }
 
 /* --- The workload of some PVCs --- */
@@ -145,7 +145,7 @@ static size_t count_uses_by_pods(const json_t *pods, const json_t *names)
 
 /*
  * Append a target to `users` for each workload that uses one of the PVCs, and null if the pods
- * of other controllers do. Returns how often the PVCs are used, or SIZE_MAX if out of memory.
+ * of other controllers do. Returns how often the PVCs are used.
  */
 static size_t find_users(struct cli_session *s, const json_t *names, json_t *users)
 {
@@ -168,15 +168,16 @@ static size_t find_users(struct cli_session *s, const json_t *names, json_t *use
             const size_t n = count_used(target, workload, claims, names);
 
             n_used += n;
-            if (n > 0 && json_array_append(users, target) != 0)
-                return SIZE_MAX;
+            if (n > 0)
+                (void)json_array_append(users, target);
             remove_pods_of(pods, workload, r->kind);
         }
     }
     const size_t n_other = count_uses_by_pods(pods, names);
 
-    return n_other > 0 && json_array_append_new(users, json_null()) != 0 ? SIZE_MAX
-                                                                         : n_used + n_other;
+    if (n_other > 0)
+        (void)json_array_append_new(users, json_null());
+    return n_used + n_other;
 }
 
 static bool targets_claims(const json_t *spec)
@@ -185,28 +186,28 @@ static bool targets_claims(const json_t *spec)
 }
 
 /* Like cli_target_workload(), but the PVCs stay the target unless `may_retarget` is true. */
-static bool choose_workloads(struct cli_session *s, json_t *spec, bool may_retarget)
+static void choose_workloads(struct cli_session *s, json_t *spec, bool may_retarget)
 {
     dc_autojson json_t *names = list_target_claims(spec), *users = json_array();
     const json_t *chosen = json_object_get(spec, "claimNames");
 
     /* With both --to and --pvc, the target is a copy. */
     if (!targets_claims(spec) || (chosen && !json_equal(chosen, names)))
-        return true;
+        return;
     const size_t n_used = find_users(s, names, users);
 
-    if (n_used == SIZE_MAX)
-        return false;
     if (may_retarget && json_array_size(users) == 1 &&
-        !json_is_null(json_array_get(users, 0)) && n_used == json_array_size(names))
-        return json_object_set(spec, "claimNames", names) == 0 &&
-               json_object_set(spec, "target", json_array_get(users, 0)) == 0;
-    return n_used == 0 || !s->settings->stop || dc_json_put(spec, "stopWorkloads", json_true());
+        !json_is_null(json_array_get(users, 0)) && n_used == json_array_size(names)) {
+        (void)json_object_set(spec, "claimNames", names);
+        (void)json_object_set(spec, "target", json_array_get(users, 0));
+    } else if (n_used > 0 && s->settings->stop) {
+        (void)dc_json_put(spec, "stopWorkloads", json_true());
+    }
 }
 
-bool cli_target_workload(struct cli_session *s, json_t *spec)
+void cli_target_workload(struct cli_session *s, json_t *spec)
 {
-    return choose_workloads(s, spec, true);
+    choose_workloads(s, spec, true);
 }
 
 static void warn_of_excluded_claims(const struct cli_session *s, const json_t *snapshot)
@@ -230,8 +231,9 @@ static bool select_all_claims(json_t *spec, const json_t *snapshot)
         if (!dc_json_append(spec, "claimNames",
                             json_incref(json_object_get(volume, "claimName"))))
             return false;
-    return dc_json_at(spec, "target.name") || dc_json_at(spec, "allowMixed") ||
-           dc_json_put(spec, "allowMixed", json_false());
+    if (!dc_json_at(spec, "target.name") && !dc_json_at(spec, "allowMixed"))
+        (void)dc_json_put(spec, "allowMixed", json_false());
+    return true;
 }
 
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
@@ -241,8 +243,9 @@ json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
         json_pack("{ss so}", "snapshotName", name, "target",
                   target ? json_deep_copy(target) : cli_restore_target(snapshot));
 
-    if (!cli_select_claims(spec, &s->settings->claims) || !add_consent(s, snapshot, spec))
+    if (!spec || !cli_select_claims(spec, &s->settings->claims))
         return NULL;
+    add_consent(s, snapshot, spec);
     if (s->settings->claims.n == 0)
         warn_of_excluded_claims(s, snapshot);
     if (!s->settings->stop || !targets_claims(spec))
@@ -253,7 +256,8 @@ json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
     const bool has_definition = !dc_json_text_is(snapshot, "spec.source.kind", "Pod") &&
                                 dc_json_at(snapshot, "status.workload");
 
-    return choose_workloads(s, spec, !has_definition) ? dc_steal(spec) : NULL;
+    choose_workloads(s, spec, !has_definition);
+    return dc_steal(spec);
 }
 
 /* --- Backups --- */
@@ -302,7 +306,7 @@ static int stop_users_of_source(struct cli_session *s, const json_t *source, jso
     dc_autojson json_t *claims = NULL, *pod = NULL, *users = json_array();
 
     if (!dc_workload_selector_text(json_object_get(source, "selector"), &selector))
-        return dc_fail(err, DC_NO_MEMORY, 0, "selector");
+        return dc_fail(err, DC_EXHAUSTED, 0, "the schedule's selector is too long");
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
                                          .ref = {DC_KUBE_PVC, s->ns, NULL, NULL},
                                          .label_selector =
@@ -313,16 +317,15 @@ static int stop_users_of_source(struct cli_session *s, const json_t *source, jso
          cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
              0))
         return -1;
-    const size_t n_used = dc_workload_find_volumes(source, pod, claims, &used)
-                              ? find_users(s, used.claims, users)
-                              : SIZE_MAX;
+    (void)dc_workload_find_volumes(source, pod, claims, &used);
+    const size_t n_used = find_users(s, used.claims, users);
     const bool is_vm = json_array_size(users) == 1 && n_used == json_array_size(used.claims) &&
                        dc_workload_is_vm(json_array_get(users, 0));
 
-    if (n_used == SIZE_MAX ||
-        !(is_vm ? json_object_set(spec, "target", json_array_get(users, 0)) == 0
-                : dc_json_put(spec, "stopWorkloads", json_true())))
-        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    if (is_vm)
+        (void)json_object_set(spec, "target", json_array_get(users, 0));
+    else
+        (void)dc_json_put(spec, "stopWorkloads", json_true());
     return 0;
 }
 
@@ -348,9 +351,10 @@ int cli_find_backup(struct cli_session *s, const char *name, const json_t *targe
                   : schedule ? cli_restore_target(schedule)
                              : json_pack("{ss}", "kind", dc_kube_resource(DC_KUBE_PVC)->kind));
 
-    if (!spec || !cli_select_claims(spec, &s->settings->claims) ||
-        !add_consent(s, NULL, spec) || !cli_target_workload(s, spec))
-        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    if (!spec || !cli_select_claims(spec, &s->settings->claims))
+        return cli_fail_invalid_text(err, "an argument");
+    add_consent(s, NULL, spec);
+    cli_target_workload(s, spec);
     if (s->settings->stop && s->settings->claims.n == 0 && !dc_json_str(spec, "target.name") &&
         stop_users_of_source(s, dc_json_at(schedule, "spec.source"), spec, err) != 0)
         return -1;

@@ -107,9 +107,8 @@ int cli_find_schedule_exports(struct cli_session *s, const char *schedule, json_
     if (cli_list(s, &list, &all, err) != DC_KUBE_DONE)
         return -1;
     json_array_foreach (all, i, export)
-        if (cli_is_export_of_schedule(export, schedule) &&
-            json_array_append(found, export) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "list of VolumeExports");
+        if (cli_is_export_of_schedule(export, schedule))
+            (void)json_array_append(found, export);
     *ret = dc_steal(found);
     return 0;
 }
@@ -264,31 +263,25 @@ static int change_times(struct change *c, struct dc_err *err)
     return -1;
 }
 
-/* Returns a merge patch for each of the schedule's VolumeExports, or NULL with `err` set. */
-static json_t *make_export_patches(const struct change *c, struct dc_err *err)
+/* Returns a merge patch for each of the schedule's VolumeExports. */
+static json_t *make_export_patches(const struct change *c)
 {
     const struct cli_settings *o = c->options;
-    dc_autojson json_t *patches = json_array();
+    json_t *patches = json_array();
     const json_t *export;
     size_t i;
 
     json_array_foreach (c->exports, i, export) {
         json_t *patch = json_pack("{s{so*}}", "spec", "snapshotsToKeep", make_keep(o));
 
-        if (json_array_append_new(patches, patch) != 0 ||
-            !cli_change_related_kinds(o, export, patch)) {
-            json_decref(dc_steal(patches));
-            break;
-        }
+        (void)json_array_append_new(patches, patch);
+        cli_change_related_kinds(o, export, patch);
         /* Backups inherit what their schedule accepts, but "none" must withdraw both lists. */
-        if (dc_json_at(export, "spec.acceptedLosses") &&
+        if (dc_json_at(export, "spec.acceptedLosses"))
             cli_set_accepted_losses(o, json_object_get(export, "spec"),
-                                    json_object_get(patch, "spec"), err) != 0)
-            return NULL;
+                                    json_object_get(patch, "spec"));
     }
-    if (!patches)
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "patch");
-    return dc_steal(patches);
+    return patches;
 }
 
 /*
@@ -308,14 +301,15 @@ static bool moves_periods(const struct change *c)
 }
 
 /* Adds the backup that decant backup is about to take. It has the volumes of the latest one. */
-static bool add_next_backup(const struct change *c, json_t *export)
+static void add_next_backup(const struct change *c, json_t *export)
 {
     json_t *backups = dc_json_at(export, "status.snapshots");
     char name[DC_SCHEDULED_NAME_SIZE];
 
     (void)json_object_del(json_array_get(backups, json_array_size(backups) - 1), "lastCopyOf");
     (void)dc_scheduled_name(c->name, dc_clock_wall_ms() / 1000, name);
-    return !backups || json_array_append_new(backups, json_pack("{ss}", "name", name)) == 0;
+    if (backups)
+        (void)json_array_append_new(backups, json_pack("{ss}", "name", name));
 }
 
 static int confirm_expiring_backups(const struct change *c, json_t *patch, struct dc_err *err)
@@ -323,8 +317,8 @@ static int confirm_expiring_backups(const struct change *c, json_t *patch, struc
     dc_autojson json_t *export = json_deep_copy(json_array_get(c->exports, 0));
     const bool takes_backup = c->options->url && !c->options->cron;
 
-    if (!export || (takes_backup && !add_next_backup(c, export)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    if (takes_backup)
+        add_next_backup(c, export);
     return cli_confirm_retention(c->options, export, patch, err);
 }
 
@@ -391,16 +385,14 @@ static int change_schedule(struct change *c, struct dc_err *err)
                   cli_sets_copy(o) ? cli_make_copy(o) : NULL, "suspend",
                   o->suspend || o->resume ? json_boolean(o->suspend) : NULL);
 
-    if (!patch)
-        return dc_fail(err, DC_NO_MEMORY, 0, "patch");
-    if (check_cluster(c, err) != 0 ||
-        cli_set_accepted_losses(o, json_object_get(c->schedule, "spec"),
-                                json_object_get(patch, "spec"), err) != 0)
+    if (cli_sets_copy(o) && !dc_json_at(patch, "spec.copy"))
+        return cli_fail_invalid_text(err, "--storage-class");
+    if (check_cluster(c, err) != 0)
         return -1;
-    dc_autojson json_t *export_patches = make_export_patches(c, err);
+    cli_set_accepted_losses(o, json_object_get(c->schedule, "spec"),
+                            json_object_get(patch, "spec"));
+    dc_autojson json_t *export_patches = make_export_patches(c);
 
-    if (!export_patches)
-        return -1;
     if (confirm_deletions(c, export_patches, err) != 0) {
         c->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return -1;

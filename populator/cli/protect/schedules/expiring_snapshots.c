@@ -4,8 +4,7 @@
  */
 #include "cli/protect/schedules/expiring_snapshots.h"
 
-#include <stdlib.h>
-
+#include "base/system/required_memory.h"
 #include "base/time/retention.h"
 #include "cli/common/confirm.h"
 #include "cli/common/wait.h"
@@ -42,10 +41,8 @@ int cli_confirm_expiring_snapshots(struct cli_session *s, const json_t *schedule
         return -1;
     dc_autojson json_t *members = dc_scheduled_select(all, is_succeeded_member, schedule);
     dc_autofree struct dc_retained *series =
-        calloc(json_array_size(members) + 1, sizeof *series);
+        dc_xcalloc(json_array_size(members), sizeof *series);
 
-    if (!members || !series)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of snapshots");
     json_array_foreach (members, i, snapshot)
         series[i] =
             (struct dc_retained){.time_s = dc_retention_parse_name_time(dc_name(snapshot)),

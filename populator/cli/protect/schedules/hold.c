@@ -28,8 +28,8 @@ json_t *cli_holds_make(const json_t *export, const char *backup, bool release)
     size_t i;
 
     json_array_foreach (dc_json_at(export, "spec.holds"), i, name)
-        if (strcmp(json_string_value(name), backup) != 0 && json_array_append(holds, name) != 0)
-            return NULL;
+        if (strcmp(json_string_value(name), backup) != 0)
+            (void)json_array_append(holds, name);
     return release || json_array_append_new(holds, json_string(backup)) == 0 ? dc_steal(holds)
                                                                              : NULL;
 }

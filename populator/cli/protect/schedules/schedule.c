@@ -10,6 +10,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
@@ -82,11 +83,11 @@ static int check_claim_storage(struct cli_session *s, const char *what, const js
 static int check_template_storage(struct cli_session *s, const json_t *set,
                                   const json_t *template, struct dc_err *err)
 {
-    dc_autofree char *name = dc_asprintf("%s-%s-%" PRId64, dc_name(template), dc_name(set),
-                                         dc_json_int(set, "spec.ordinals.start"));
+    dc_autofree char *name = dc_xasprintf("%s-%s-%" PRId64, dc_name(template), dc_name(set),
+                                          dc_json_int(set, "spec.ordinals.start"));
     dc_autojson json_t *claim = NULL;
 
-    if (name && cli_get(s, DC_KUBE_PVC, name, &claim, &(struct dc_err){0}) == DC_KUBE_DONE)
+    if (cli_get(s, DC_KUBE_PVC, name, &claim, &(struct dc_err){0}) == DC_KUBE_DONE)
         return check_claim_storage(s, "PVC", claim, err);
     return check_claim_storage(s, "volumeClaimTemplate", template, err);
 }
@@ -420,8 +421,6 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
         json_object_get(changes, "source") ||
         !(dc_json_at(stored, "spec.schedule") || dc_json_at(stored, "spec.destination"));
 
-    if (!changes)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     if (dc_json_is_deleting(stored))
         return dc_fail(err, DC_EXISTS, 0, "%s %s is being deleted. Try again when it is gone",
                        r->kind, c->name);
@@ -496,8 +495,8 @@ static bool is_accepted_with(struct schedule *c, json_t *kinds)
 {
     dc_autojson json_t *export = json_deep_copy(c->manifests[1].object);
 
-    return dc_json_put(json_object_get(export, "spec"), "include", kinds) &&
-           cli_validate_manifest(c->session,
+    (void)dc_json_put(json_object_get(export, "spec"), "include", kinds);
+    return cli_validate_manifest(c->session,
                                  (struct cli_manifest){DC_KUBE_VOLUMEEXPORT, export},
                                  &(struct dc_err){0}) == 0;
 }
@@ -705,9 +704,10 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
                                                         make_export_spec(o, c->name))
                                         : NULL;
 
+    if (export)
+        cli_init_related_kinds(o, export);
     c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
-    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT,
-                                            cli_init_related_kinds(o, export) ? export : NULL};
+    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT, export};
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
@@ -725,14 +725,14 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
     int rc = -1;
 
     session->settings = s;
-    if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0 ||
-        cli_set_accepted_losses(s, NULL, spec, err) != 0)
+    if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0) {
         c.code = COPY_EXIT_USAGE;
-    else if (!s->cron && s->dry_run &&
-             !dc_json_put(spec, "backupRequest", json_string("first")))
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "manifest");
-    else if (cli_session_open(session, s, err) == 0)
+    } else if (cli_session_open(session, s, err) == 0) {
+        cli_set_accepted_losses(s, NULL, spec);
+        if (!s->cron && s->dry_run)
+            (void)dc_json_put(spec, "backupRequest", json_string("first"));
         rc = set_up_objects(&c, spec, err);
+    }
     json_decref(c.created[0]);
     json_decref(c.created[1]);
     json_decref(c.manual);

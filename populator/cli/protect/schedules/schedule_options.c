@@ -130,29 +130,28 @@ bool cli_has_related_kinds(const struct cli_settings *s, const json_t *export)
 }
 
 /* An empty list is written too, because the controller fills in a missing one. */
-static bool set_kinds(json_t *export, unsigned kinds)
+static void set_kinds(json_t *export, unsigned kinds)
 {
     json_t *spec = json_object_get(export, "spec");
-    bool ok = dc_json_put(spec, "include", json_array());
 
+    (void)dc_json_put(spec, "include", json_array());
     for (size_t i = 0; i < DC_LEN(related_kinds); i++)
         if (kinds & (1u << i))
-            ok = ok && dc_json_append(spec, "include", json_string(related_kinds[i]));
-    return ok;
+            (void)dc_json_append(spec, "include", json_string(related_kinds[i]));
 }
 
-bool cli_init_related_kinds(const struct cli_settings *s, json_t *export)
+void cli_init_related_kinds(const struct cli_settings *s, json_t *export)
 {
     const struct cli_schedule_traits t = cli_get_schedule_traits(s);
     const char *needed = t.has_only_claims ? ""
                          : t.is_encrypted  ? "Services,ServiceAccounts,ConfigMaps,Secrets"
                                            : "Services,ServiceAccounts,ConfigMaps";
 
-    return set_kinds(export, apply_options(s, parse_related_kinds(needed)));
+    set_kinds(export, apply_options(s, parse_related_kinds(needed)));
 }
 
-bool cli_change_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *patch)
+void cli_change_related_kinds(const struct cli_settings *s, const json_t *stored, json_t *patch)
 {
-    return cli_has_related_kinds(s, stored) ||
-           set_kinds(patch, apply_options(s, get_included_kinds(stored)));
+    if (!cli_has_related_kinds(s, stored))
+        set_kinds(patch, apply_options(s, get_included_kinds(stored)));
 }

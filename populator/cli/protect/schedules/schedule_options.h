@@ -20,12 +20,11 @@ int cli_check_related_kinds(const struct cli_settings *s, const struct cli_sched
 bool cli_has_related_kinds(const struct cli_settings *s, const json_t *export);
 /*
  * Sets spec.include of a new VolumeExport to all that the pods need and its backups may
- * contain, as modified by the options. Returns false if out of memory.
+ * contain, as modified by the options.
  */
-bool cli_init_related_kinds(const struct cli_settings *s, json_t *export);
+void cli_init_related_kinds(const struct cli_settings *s, json_t *export);
 /*
  * Sets spec.include in a merge patch for the VolumeExport `stored`, if the options change it.
- * Returns false if out of memory.
  */
-bool cli_change_related_kinds(const struct cli_settings *s, const json_t *stored,
+void cli_change_related_kinds(const struct cli_settings *s, const json_t *stored,
                               json_t *patch);

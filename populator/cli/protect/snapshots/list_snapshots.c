@@ -172,21 +172,18 @@ static json_t *list_held_backups(const json_t *export)
     return json_array_size(names) > 0 ? dc_steal(names) : NULL;
 }
 
-/*
- * Summarise each VolumeExport that stores the schedule's snapshots in a bucket. Returns NULL if
- * out of memory.
- */
+/* Summarise each VolumeExport that stores the schedule's snapshots in a bucket. */
 static json_t *find_backups(const json_t *exports, const struct snapshot *s, int64_t now_ms)
 {
-    dc_autojson json_t *backups = json_array();
+    json_t *backups = json_array();
     const json_t *export;
     size_t i;
 
     json_array_foreach (exports, i, export) {
         const json_t *ready = dc_json_condition(export, "Ready");
 
-        if (is_backup_of(export, s) &&
-            json_array_append_new(
+        if (is_backup_of(export, s))
+            (void)json_array_append_new(
                 backups,
                 json_pack("{ss so so sb ss so* so* ss* so*}", "name",
                           dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
@@ -196,10 +193,9 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
                           dc_json_text_or_empty(ready, "message"), "drill",
                           describe_drills(export, now_ms), "held", list_held_backups(export),
                           "problem", find_backup_problem(export), "upgrade_exceptions",
-                          list_exceptions(export))) != 0)
-            return NULL;
+                          list_exceptions(export)));
     }
-    return dc_steal(backups);
+    return backups;
 }
 
 /*
@@ -369,7 +365,7 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
         if (json_array_append_new(items, item) != 0)
             return NULL;
     }
-    return items ? json_pack("{sO}", "items", items) : NULL;
+    return json_pack("{sO}", "items", items);
 }
 
 /* --- The command --- */
@@ -387,7 +383,7 @@ static int print_text(const json_t *snapshots, const json_t *exports, const char
         (void)dc_buf_addf(&page, "namespace %s has no WorkloadSnapshot\n", ns);
     else
         (void)dc_buf_adds(&page, "there is no WorkloadSnapshot\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : cli_print(page.data, err);
+    return cli_print_page(&page, err);
 }
 
 /*

@@ -48,11 +48,11 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (cli_make_snapshot_spec(settings, &spec, &err) != 0 ||
-        cli_set_accepted_losses(settings, NULL, spec, &err) != 0) {
+    if (cli_make_snapshot_spec(settings, &spec, &err) != 0) {
         fprintf(stderr, "decant snapshot: %s\n", err.msg);
         return COPY_EXIT_USAGE;
     }
+    cli_set_accepted_losses(settings, NULL, spec);
     if (cli_session_open(&p.session, settings, &err) == 0 &&
         !cli_operation_join(&p, &failed, &err) && cli_check_stop(&p.session, spec, &err) == 0) {
         dc_autojson json_t *snapshot = cli_snapshot_make(

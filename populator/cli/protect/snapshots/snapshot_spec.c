@@ -20,7 +20,7 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
         const struct dc_kube_resource *r = dc_kube_resource(kind);
 
         *ret = json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name", name);
-        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "workload");
+        return *ret ? 0 : cli_fail_invalid_text(err, "the name of the workload");
     }
     return dc_fail(
         err, DC_BAD_INPUT, 0,
@@ -64,8 +64,8 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
     }
     dc_autojson json_t *spec = json_pack("{so}", "source", source);
 
-    if (!spec || (s->stop && !dc_json_put(spec, "copy", cli_make_copy(s))))
-        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
+    if (s->stop && !dc_json_put(spec, "copy", cli_make_copy(s)))
+        return cli_fail_invalid_text(err, "--storage-class");
     /* Only a change to a schedule has to spell out the default. */
     if (s->rolling == CLI_ROLLING_OFF)
         (void)json_object_del(json_object_get(spec, "copy"), "rolling");
@@ -88,7 +88,7 @@ static int check_rolling_support(struct cli_session *s, const json_t *spec, stru
         .dry_run = true};
 
     if (!probe)
-        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
+        return cli_fail_invalid_text(err, "an argument");
     if (cli_send_request(s, &create, &stored, err) != DC_KUBE_DONE)
         return -1;
     return dc_json_bool(stored, "spec.copy.rolling")
