@@ -118,7 +118,7 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
     dc_digest_free(dc_steal(*sha256));
     dc_digest_free(dc_steal(*md5));
     if (dc_digest_new("sha256", sha256, err) != 0 ||
-        (r->adds_md5 && dc_digest_new("md5", md5, err) != 0))
+        (r->adds_md5 && dc_digest_new_for_store("md5", md5, err) != 0))
         return -1;
     while (p->len < r->part_bytes && got == STEP) {
         char *to = p->is_buffered ? p->data + p->len : r->scratch + p->len % (2 * STEP);

@@ -100,7 +100,7 @@ static int compute_checksum(struct table_body *b, size_t len, const char *algori
                             char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     struct dc_digest *digest = NULL;
-    int rc = dc_digest_new(algorithm, &digest, err);
+    int rc = dc_digest_new_for_store(algorithm, &digest, err);
 
     for (uint64_t at = 0; rc == 0 && at < len; at += b->chunk_len)
         if (load_chunk(b, at, err) != 0 ||

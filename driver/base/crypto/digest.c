@@ -4,10 +4,12 @@
 
 /*
  * The libcrypto calls below are deprecated since 3.0 in favour of EVP, but EVP's state cannot
- * be saved and restored. Both use the same CPU-accelerated code.
+ * be saved and restored. Both use the same CPU-accelerated code. These calls bypass OpenSSL's
+ * providers, so FIPS mode uses EVP.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <assert.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/md5.h>
 #include <openssl/sha.h>
@@ -71,6 +73,10 @@ static const struct algorithm {
 struct dc_digest {
     const struct algorithm *algorithm;
     uint64_t bytes; /* Bytes hashed so far. */
+    /* In FIPS mode, the provider's algorithm and state, which replace `c`. Otherwise NULL. */
+    EVP_MD *provided;
+    EVP_MD_CTX *provider_state;
+    bool has_lost_state; /* dc_digest_copy() has failed. */
     union context c;
 };
 
@@ -97,7 +103,40 @@ static void digest_free_at(struct dc_digest **d)
     dc_digest_free(*d);
 }
 
-int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err)
+bool dc_is_fips_mode(void)
+{
+    return EVP_default_properties_is_fips_enabled(NULL) == 1;
+}
+
+/* Clears OpenSSL's error queue, or a stale entry would be blamed for the next TLS failure. */
+static int fail_to_compute(const struct dc_digest *d, struct dc_err *err)
+{
+    ERR_clear_error();
+    return dc_fail(err, DC_INTERNAL, 0, "OpenSSL cannot compute %s", d->algorithm->name);
+}
+
+static int fetch_from_provider(struct dc_digest *d, struct dc_err *err)
+{
+    d->provider_state = EVP_MD_CTX_new();
+    if (!d->provider_state)
+        return dc_fail(err, DC_NO_MEMORY, 0, "digest");
+    d->provided = EVP_MD_fetch(NULL, d->algorithm->name, NULL);
+    if (d->provided)
+        return 0;
+    ERR_clear_error();
+    /* Every FIPS provider has SHA-2. */
+    if (d->algorithm->bytes >= DC_SHA256_BYTES)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "OpenSSL is in FIPS mode, but has no provider for %s; activate the FIPS "
+                       "provider in OpenSSL's configuration",
+                       d->algorithm->name);
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "%s checksums are not allowed in FIPS mode; use sha256 or sha512",
+                   d->algorithm->name);
+}
+
+static int create_digest(const char *algorithm, bool uses_provider, struct dc_digest **ret,
+                         struct dc_err *err)
 {
     const struct algorithm *a = find_algorithm(algorithm, strlen(algorithm));
 
@@ -111,16 +150,38 @@ int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *
     if (!d)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest");
     d->algorithm = a;
-    if (a->init(&d->c) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "the crypto library does not provide %s", a->name);
+    if ((uses_provider && fetch_from_provider(d, err) != 0) || dc_digest_reset(d, err) != 0)
+        return -1;
     *ret = dc_steal(d);
+    return 0;
+}
+
+int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err)
+{
+    return create_digest(algorithm, dc_is_fips_mode(), ret, err);
+}
+
+int dc_digest_new_for_store(const char *algorithm, struct dc_digest **ret, struct dc_err *err)
+{
+    return create_digest(algorithm, strcmp(algorithm, "md5") != 0 && dc_is_fips_mode(), ret,
+                         err);
+}
+
+int dc_digest_reset(struct dc_digest *d, struct dc_err *err)
+{
+    if ((d->provided ? EVP_DigestInit_ex(d->provider_state, d->provided, NULL)
+                     : d->algorithm->init(&d->c)) != 1)
+        return fail_to_compute(d, err);
+    d->bytes = 0;
+    d->has_lost_state = false;
     return 0;
 }
 
 int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err)
 {
-    if (d->algorithm->add(&d->c, data, len) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "%s update", d->algorithm->name);
+    if (d->has_lost_state || (d->provided ? EVP_DigestUpdate(d->provider_state, data, len)
+                                          : d->algorithm->add(&d->c, data, len)) != 1)
+        return fail_to_compute(d, err);
     d->bytes += len;
     return 0;
 }
@@ -177,7 +238,7 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
 
     assert(n <= DC_MD5_LANES);
     for (unsigned i = 0; i < n; i++) {
-        assert(parts[i].digest->algorithm->init == md5_init);
+        assert(parts[i].digest->algorithm->init == md5_init && !parts[i].digest->provided);
         left[i] = parts[i];
         add_md5_scalar(&left[i],
                        DC_MIN(left[i].len, (size_t)(-left[i].digest->bytes % DC_MD5_BLOCK)));
@@ -198,13 +259,30 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
 
 /* --- Results --- */
 
+/* Finishes a copy of the state, so that more data can be added. */
+static int compute_result(const struct dc_digest *d, unsigned char *ret, struct dc_err *err)
+{
+    if (d->has_lost_state)
+        return fail_to_compute(d, err);
+    if (!d->provided) {
+        union context c = d->c;
+
+        return d->algorithm->finish(&c, ret) == 1 ? 0 : fail_to_compute(d, err);
+    }
+    EVP_MD_CTX *copy = EVP_MD_CTX_new();
+    const bool is_computed = copy && EVP_MD_CTX_copy_ex(copy, d->provider_state) == 1 &&
+                             EVP_DigestFinal_ex(copy, ret, NULL) == 1;
+
+    EVP_MD_CTX_free(copy);
+    return is_computed ? 0 : fail_to_compute(d, err);
+}
+
 int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     unsigned char md[SHA512_DIGEST_LENGTH];
-    union context c = d->c;
 
-    if (d->algorithm->finish(&c, md) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "%s final", d->algorithm->name);
+    if (compute_result(d, md, err) != 0)
+        return -1;
     int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", d->algorithm->name);
     (void)dc_hex_encode(md, d->algorithm->bytes, ret + n);
     return 0;
@@ -212,6 +290,10 @@ int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct
 
 void dc_digest_free(struct dc_digest *d)
 {
+    if (d && d->provider_state) {
+        EVP_MD_CTX_free(d->provider_state);
+        EVP_MD_free(d->provided);
+    }
     free(d);
 }
 
@@ -222,13 +304,20 @@ uint64_t dc_digest_bytes(const struct dc_digest *d)
 
 void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from)
 {
-    *to = *from;
+    to->bytes = from->bytes;
+    to->c = from->c;
+    /* The two differ if a host program has switched the mode between their creations. */
+    to->has_lost_state =
+        from->has_lost_state || !to->provided != !from->provided ||
+        (from->provided && EVP_MD_CTX_copy_ex(to->provider_state, from->provider_state) != 1);
 }
 
 size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE])
 {
     struct saved_state_header s = {.bytes = d->bytes};
 
+    if (d->provided || d->has_lost_state)
+        return 0;
     memcpy(s.name, d->algorithm->name, strlen(d->algorithm->name));
     memcpy(ret, &s, sizeof s);
     memcpy(ret + sizeof s, &d->c, d->algorithm->size);
@@ -249,6 +338,9 @@ int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc
     struct saved_state_header s, want = {0};
     union context c;
 
+    if (d->provided)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "a %s digest cannot be resumed in FIPS mode",
+                       a->name);
     if (len != sizeof s + a->size)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the saved state of a %s digest has %zu bytes instead of %zu", a->name,
@@ -306,10 +398,7 @@ int dc_sha256_finish_and_reset(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES]
                                struct dc_err *err)
 {
     assert(d->algorithm->bytes == DC_SHA256_BYTES);
-    d->bytes = 0;
-    if (d->algorithm->finish(&d->c, ret) != 1 || d->algorithm->init(&d->c) != 1)
-        return dc_fail(err, DC_INTERNAL, 0, "%s final", d->algorithm->name);
-    return 0;
+    return compute_result(d, ret, err) == 0 ? dc_digest_reset(d, err) : -1;
 }
 
 void dc_sha256_to_hex(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_HEX])

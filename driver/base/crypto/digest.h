@@ -12,9 +12,23 @@
 struct dc_digest;
 
 /*
- * Creates a digest for "md5", "sha1", "sha256" or "sha512". Other names fail with DC_BAD_INPUT.
+ * Returns true if OpenSSL's default properties require fips=yes. Digests then use OpenSSL's
+ * provider, and their state cannot be saved or loaded.
+ */
+bool dc_is_fips_mode(void);
+
+/*
+ * Creates a digest for "md5", "sha1", "sha256" or "sha512". Other names fail with DC_BAD_INPUT,
+ * as do those that FIPS mode does not allow.
  */
 int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err);
+/*
+ * Like dc_digest_new(), for a checksum that an object store's protocol prescribes. MD5 works in
+ * FIPS mode too, because ETags and Content-MD5 only detect accidental damage.
+ */
+int dc_digest_new_for_store(const char *algorithm, struct dc_digest **ret, struct dc_err *err);
+/* Discards all bytes added so far. */
+int dc_digest_reset(struct dc_digest *d, struct dc_err *err);
 int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err);
 /* Write "algorithm:hex" of all bytes added so far. */
 int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct dc_err *err);
@@ -25,23 +39,29 @@ struct dc_digest_part {
     const uint8_t *data;
     size_t len;
 };
-/* Adds each part to its own MD5 digest, in parallel. n must not exceed DC_MD5_LANES. */
+/*
+ * Adds each part to its own MD5 digest from dc_digest_new_for_store(), in parallel. n must not
+ * exceed DC_MD5_LANES.
+ */
 void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n);
 
 /* Returns the number of bytes hashed so far. */
 uint64_t dc_digest_bytes(const struct dc_digest *d);
-/* Copies the state (about 250 bytes) between two digests of the same algorithm. */
+/*
+ * Copies the state (about 250 bytes) between two digests of the same algorithm. In FIPS mode
+ * this can run out of memory, and then adding to `to` or finishing it fails.
+ */
 void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from);
 
 #define DC_DIGEST_STATE 256 /* Maximum size of a saved state, in bytes. */
 /*
  * Serialises the state so that another process of the same build can resume hashing. Returns
- * the number of bytes written.
+ * the number of bytes written, which is 0 in FIPS mode.
  */
 size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE]);
 /*
  * Loads a saved state into a new digest. dc_digest_bytes() then returns the offset to resume
- * from. Fails with DC_CORRUPT if the state is invalid.
+ * from. Fails with DC_CORRUPT if the state is invalid, and with DC_UNSUPPORTED in FIPS mode.
  */
 int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc_err *err);
 

@@ -10,7 +10,7 @@ int dc_md5_of(const void *data, size_t len, char ret[DC_DIGEST_TEXT], struct dc_
 {
     struct dc_digest *d = NULL;
 
-    if (dc_digest_new("md5", &d, err) != 0)
+    if (dc_digest_new_for_store("md5", &d, err) != 0)
         return -1;
     int rc = dc_digest_add(d, data, len, err) == 0 ? dc_digest_finish(d, ret, err) : -1;
     dc_digest_free(d);

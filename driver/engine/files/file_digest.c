@@ -22,7 +22,7 @@ static int begin_sum(const struct file_digest *d, struct running_sum *s, struct 
 {
     dc_digest_free(dc_steal(s->hash));
     s->crc = 0;
-    return d->crc.bytes > 0 ? 0 : dc_digest_new(d->algorithm, &s->hash, err);
+    return d->crc.bytes > 0 ? 0 : dc_digest_new_for_store(d->algorithm, &s->hash, err);
 }
 
 static int add_to_sum(const struct file_digest *d, struct running_sum *s, const void *data,

@@ -39,7 +39,7 @@ bool chain_resume_is_possible(const struct dc_fill *f)
 
     return f->request.spec.journal_path && !f->sharing.leader &&
            f->ranges.order == READ_STREAM && chain_resume_get_identity(f) &&
-           p->n_decoders == 1 && p->top->up == p->decoder;
+           p->n_decoders == 1 && p->top->up == p->decoder && !(p->digest && dc_is_fips_mode());
 }
 
 void chain_resume_begin(struct dc_fill *f)

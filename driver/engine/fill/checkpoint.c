@@ -9,7 +9,8 @@
  * raw image, the digest continues from its saved state and the download resumes at exactly that
  * byte, even inside a granule. A backup chain continues its digest too (fill/chain_resume.h).
  * Other sources are read again for the digest, and the checksum of the skipped data must equal
- * the one in the journal.
+ * the one in the journal. In FIPS mode, where a digest cannot be saved, that applies to all
+ * sources.
  *
  * The target is identified by sampled sectors (fill/target_samples.h). If they match, the fill
  * resumes even under a new device number. Samples miss small modifications, so a target that no
@@ -392,9 +393,28 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
                         &f->checkpoint.written, err);
 }
 
+/*
+ * Without a saved digest, a raw image cannot resume at an offset, so it is read as a stream. A
+ * stream's bytes are counted, which must not include those read to look for a footer.
+ */
+static int choose_resumable_order(struct dc_fill *f, struct dc_err *err)
+{
+    struct pipeline *p = &f->source.readers[0].pipe;
+
+    if (f->ranges.order != READ_RANGES || !f->request.spec.journal_path || !p->digest ||
+        !dc_is_fips_mode())
+        return 0;
+    f->ranges.order = READ_STREAM;
+    if (f->source.disk || !pipeline_can_seek_back(p))
+        return 0;
+    f->source.pulled_before_pass = readers_total(f).pulled;
+    return dc_stage_seek(p->top, 0, UINT64_MAX, err);
+}
+
 int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
-    if (set_target_identity(f, err) != 0 || open_map(f, j, err) != 0)
+    if (choose_resumable_order(f, err) != 0 || set_target_identity(f, err) != 0 ||
+        open_map(f, j, err) != 0)
         return -1;
     if (!j)
         return 0;

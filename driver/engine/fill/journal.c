@@ -28,7 +28,7 @@ char *journal_encode_hex(const void *bytes, size_t len)
 
 size_t journal_decode_digest(const struct journal *j, uint8_t *ret, size_t max)
 {
-    return j->digest_state ? dc_hex_decode(j->digest_state, ret, max) : 0;
+    return j->digest_state && !dc_is_fips_mode() ? dc_hex_decode(j->digest_state, ret, max) : 0;
 }
 
 /* The numbers in the object "chain". */

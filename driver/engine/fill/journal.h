@@ -73,7 +73,10 @@ int journal_write_text(const char *path, const char *text, struct dc_err *err);
 
 /* Returns hexadecimal text that the caller frees, or NULL if out of memory. */
 char *journal_encode_hex(const void *bytes, size_t len);
-/* Decodes j->digest_state. Returns its length, or 0 if it is missing, invalid or too long. */
+/*
+ * Decodes j->digest_state. Returns its length, or 0 if it is missing, invalid or too long, or
+ * if FIPS mode prevents its use.
+ */
 size_t journal_decode_digest(const struct journal *j, uint8_t *ret, size_t max);
 
 /* Convert a journal to and from text, without file access. */

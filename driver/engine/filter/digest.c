@@ -39,8 +39,6 @@ struct filter_digest {
     /* Whether the end of the source, and of the current range, has been reached. */
     bool end_seen, up_ended;
     bool has_sought, is_suspended;
-    uint8_t empty_state[DC_DIGEST_STATE];
-    size_t empty_state_len;
 };
 
 static void push_spare(struct filter_digest *f, const struct dc_span *span)
@@ -274,7 +272,6 @@ int dc_filter_digest_open(struct dc_stage *up, const char *algorithm, struct dc_
         digest_close(&f->st);
         return -1;
     }
-    f->empty_state_len = dc_digest_save(digest_thread_state(f->digest_thread), f->empty_state);
     *ret = &f->st;
     return 0;
 }
@@ -302,7 +299,7 @@ int dc_filter_digest_restart(struct dc_stage *st, struct dc_err *err)
     assert(f->next == 0);
     f->is_suspended = false;
     early_reads_rewind(&f->early);
-    return digest_thread_load(f->digest_thread, f->empty_state, f->empty_state_len, err);
+    return digest_thread_reset(f->digest_thread, err);
 }
 
 int dc_filter_digest_text(struct dc_stage *st, uint64_t total, char *ret, struct dc_err *err)

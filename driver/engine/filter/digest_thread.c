@@ -251,6 +251,12 @@ int digest_thread_take(struct digest_thread *h, struct dc_span *ret, struct dc_e
     return 0;
 }
 
+static void continue_after_taken(struct digest_thread *h)
+{
+    dc_digest_copy(h->digest, h->taken);
+    h->pos = dc_digest_bytes(h->taken);
+}
+
 void digest_thread_drop(struct digest_thread *h)
 {
     dc_monitor_lock(&h->monitor);
@@ -260,8 +266,7 @@ void digest_thread_drop(struct digest_thread *h)
     h->stop = h->owner_waits = false;
     h->added_n = h->hashed_n = h->taken_n;
     dc_monitor_unlock(&h->monitor);
-    dc_digest_copy(h->digest, h->taken);
-    h->pos = dc_digest_bytes(h->taken);
+    continue_after_taken(h);
 }
 
 const struct dc_digest *digest_thread_state(const struct digest_thread *h)
@@ -275,7 +280,15 @@ int digest_thread_load(struct digest_thread *h, const void *state, size_t len,
     assert(digest_thread_empty(h));
     if (dc_digest_load(h->taken, state, len, err) != 0)
         return -1;
-    dc_digest_copy(h->digest, h->taken);
-    h->pos = dc_digest_bytes(h->taken);
+    continue_after_taken(h);
+    return 0;
+}
+
+int digest_thread_reset(struct digest_thread *h, struct dc_err *err)
+{
+    assert(digest_thread_empty(h));
+    if (dc_digest_reset(h->taken, err) != 0)
+        return -1;
+    continue_after_taken(h);
     return 0;
 }

@@ -55,3 +55,5 @@ const struct dc_digest *digest_thread_state(const struct digest_thread *h);
 /* Restores a state from dc_digest_save(). The queue must be empty. */
 int digest_thread_load(struct digest_thread *h, const void *state, size_t len,
                        struct dc_err *err);
+/* Starts again at offset 0. The queue must be empty. */
+int digest_thread_reset(struct digest_thread *h, struct dc_err *err);
