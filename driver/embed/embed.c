@@ -2,6 +2,7 @@
 /* embed/embed.c - initialises and shuts down libdecant in a vendor's program. */
 #include "decant/decant.h"
 #include "embed/version.h"
+#include "rpc/host_program.h"
 #include "rpc/rpc.h"
 
 int dc_init_for(unsigned built_for, struct dc_err *err)
@@ -13,7 +14,7 @@ int dc_init_for(unsigned built_for, struct dc_err *err)
                        "program, or install the version that it requires",
                        built_for / 1000000, built_for / 1000 % 1000, built_for % 1000,
                        DC_VERSION_TEXT);
-    dc_rpc_init();
+    dc_rpc_init_in_host();
     return 0;
 }
 

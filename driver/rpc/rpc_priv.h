@@ -12,6 +12,14 @@
 #include "base/system/thread.h"
 #include "rpc/rpc.h"
 
+/* gRPC 1.64 moved the credentials into this header, and began to log with Abseil. */
+#if __has_include(<grpc/credentials.h>)
+#include <grpc/credentials.h>
+#define DC_GRPC_LOGS_WITH_ABSEIL 1
+#else
+#define DC_GRPC_LOGS_WITH_ABSEIL 0
+#endif
+
 /* A completion queue tag, embedded in its call. */
 struct dc_rpc_tag {
     /* Completion callback. `ok` is false if the batch failed because the call has ended. */
@@ -36,10 +44,9 @@ void dc_rpc_loop(grpc_completion_queue *cq);
  */
 void dc_rpc_wipe_stack(void);
 
-/*
- * Disables Abseil's deadlock detection (see deadlock_detection.c). Returns false if this build
- * lacks the switch.
- */
+/* Keeps gRPC's messages off standard error, because it is noisy about misbehaving peers. */
+void dc_rpc_quieten_library(void);
+/* Disables Abseil's deadlock detection. Returns false if this build lacks the switch. */
 bool dc_rpc_stop_lock_checks(void);
 /* Starts a batch and asserts success, since it fails only if the gRPC API is misused. */
 void dc_rpc_start_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag);

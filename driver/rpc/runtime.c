@@ -1,36 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/runtime.c - gRPC initialisation, shutdown, logging and completion queues. */
+/* rpc/runtime.c - gRPC initialisation, shutdown and completion queues. */
 #include <assert.h>
 #include <grpc/compression.h>
-#include <grpc/support/log.h>
 #include <string.h>
 
 #include "base/program/startup.h"
-#include "decant/log.h"
+#include "rpc/host_program.h"
 #include "rpc/rpc_priv.h"
 
-/*
- * Logs gRPC's messages at debug level, because it is noisy about misbehaving peers. Failed
- * assertions are logged as errors.
- */
-static void log_line(gpr_log_func_args *args)
+static void init_library(bool changes_global_settings)
 {
-    const char *slash = strrchr(args->file, '/');
-
-    /* Not our text: this message comes from the gRPC library, which offers no error code. */
-    if (args->severity == GPR_LOG_SEVERITY_ERROR && strstr(args->message, "assertion failed"))
-        dc_log(DC_LOG_ERROR, "grpc", args->message, {"file", slash ? slash + 1 : args->file});
-
-    dc_debug("grpc", "%s:%d: %s", slash ? slash + 1 : args->file, args->line, args->message);
+    dc_disable_openssl_atexit();
+    if (changes_global_settings) {
+        dc_rpc_quieten_library();
+        (void)dc_rpc_stop_lock_checks();
+    }
+    grpc_init();
+    dc_rpc_release_startup_memory();
 }
 
 void dc_rpc_init(void)
 {
-    dc_disable_openssl_atexit();
-    gpr_set_log_function(log_line);
-    (void)dc_rpc_stop_lock_checks();
-    grpc_init();
-    dc_rpc_release_startup_memory();
+    init_library(true);
+}
+
+void dc_rpc_init_in_host(void)
+{
+    init_library(!dc_rpc_host_uses_grpc());
 }
 
 void dc_rpc_exit(void)

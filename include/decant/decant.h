@@ -47,8 +47,11 @@ DC_API int dc_init_for(unsigned built_for, struct dc_err *err);
  *
  * This function starts threads, which inherit the signal mask. First block all signals that you
  * handle with sigwaitinfo(2) or signalfd(2), or in a particular thread. Afterwards, the process
- * may fork only in order to exec. gRPC's log messages, for the whole process, become debug
- * messages of this library.
+ * may fork only in order to exec.
+ *
+ * Unless your program uses gRPC's C or C++ library itself, this function keeps gRPC's messages
+ * off standard error and disables Abseil's deadlock detection, for the whole process. If you
+ * link libdecant.a and use gRPC, call grpc_init() first, so that your use is detected.
  *
  * Returns 0 on success. Returns -1 with DC_UNSUPPORTED, and initialises nothing, if the program
  * was built for another minor version of the library.

@@ -6,7 +6,7 @@
 table=tests/lint/layers.txt
 
 # The headers of the C library and the kernel, which every library may include.
-system='alloca|arpa/.*|asm/.*|assert|byteswap|ctype|dirent|dlfcn|endian|err|errno|execinfo|fcntl|float|fts'
+system='alloca|arpa/.*|asm/.*|assert|byteswap|ctype|dirent|dlfcn|endian|err|errno|execinfo|fcntl|float|fts|link'
 system+='|fnmatch|ftw|getopt|glob|grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|linux/.*|locale'
 system+='|malloc|math|mntent|net/.*|netdb|netinet/.*|poll|pthread|pwd|regex|sched|search|semaphore'
 system+='|setjmp|signal|spawn|std[a-z]*|string|strings|sys/.*|syscall|sysexits|syslog|termios'
@@ -69,7 +69,7 @@ awk -v system_re="^($system)\$" -v table=$table '
         line = $0
         while (match(line, /(decant_[a-z_]+|PkgConfig::[A-Z0-9_]+)/)) {
             word = substr(line, RSTART, RLENGTH); line = substr(line, RSTART + RLENGTH)
-            if (word ~ /^decant_(library|feature|feature_table|program|test|messages|protoc)$/) {
+            if (word ~ /^decant_(library|feature|feature_table|program|static_helper|test|messages|protoc)$/) {
                 if (word == "decant_messages") check("proto", "link " word)
                 continue
             }

@@ -189,7 +189,10 @@ static void *foreign_main(void *arg)
                                           .status_details = &text}},
         {.op = GRPC_OP_RECV_CLOSE_ON_SERVER, .data.recv_close_on_server.cancelled = &cancelled},
     };
-    dc_rpc_start_batch(call, ops, 5, &tag);
+    /* Current versions of gRPC refuse a batch that receives a message and sends the status. */
+    dc_rpc_start_batch(call, ops, 1, &tag);
+    grpc_completion_queue_next(x->cq, never, NULL);
+    dc_rpc_start_batch(call, ops + 1, 4, &tag);
     grpc_completion_queue_next(x->cq, never, NULL);
     grpc_call_unref(call);
     grpc_byte_buffer_destroy(out);

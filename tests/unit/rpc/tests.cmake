@@ -4,10 +4,10 @@ foreach(module rpc rpc_health rpc_keepalive rpc_raw rpc_tls rpc_unix)
 endforeach()
 target_link_options(test_rpc_keepalive PRIVATE -Wl,--wrap=grpc_channel_create -Wl,--wrap=grpc_server_create)
 decant_test(unit rpc_certs SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c rpc_fixture.c LINK decant_rpc PkgConfig::OPENSSL)
-foreach(module error_details deadlock_detection msg redact rpc_bulk rpc_example rpc_workers trim_memory wire)
+foreach(module error_details deadlock_detection global_settings msg redact rpc_bulk rpc_example rpc_workers trim_memory wire)
     decant_test(unit ${module} LINK decant_rpc)
 endforeach()
-foreach(module error_details deadlock_detection redact rpc rpc_bulk rpc_certs rpc_example rpc_health rpc_keepalive rpc_raw rpc_tls rpc_unix wire)
+foreach(module error_details deadlock_detection global_settings redact rpc rpc_bulk rpc_certs rpc_example rpc_health rpc_keepalive rpc_raw rpc_tls rpc_unix wire)
     target_compile_definitions(test_${module} PRIVATE
         DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
         DECANT_PROTO_DESC="${CMAKE_BINARY_DIR}/gen/proto.desc")
