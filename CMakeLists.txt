@@ -45,7 +45,7 @@ if(DECANT_PROGRAMS AND DECANT_WITH_PROTECTION AND DECANT_WITH_GATEWAY)
 endif()
 cmake_dependent_option(DECANT_TESTS "Build the tests" ON DECANT_IS_FULL OFF)
 
-# The programs parse untrusted data as root. tests/package/hardening checks these options in the released files.
+# The programs parse untrusted data as root. deploy/package/check-hardening checks the released files.
 set(DECANT_HARDENING -fstack-protector-strong -fstack-clash-protection
     $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE> $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=3>)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
@@ -199,6 +199,15 @@ if(DECANT_SANITIZE)
         target_compile_options(decant_${library} PRIVATE $<$<CONFIG:Debug>:-O1> ${DECANT_CHECKS_INLINE})
     endforeach()
 endif()
+
+# Some hardening options leave no trace in a stripped or static file, so one object in each released file records
+# them. Unlike Clang, GCC records no paths.
+foreach(target decant decant-confined decant-controller decant-csi decant-gateway decant-node decant-velero
+        decant-witness decant_embed gateway_crypto gateway_ssl hand_over_root plugin_launcher)
+    if(TARGET ${target})
+        target_compile_options(${target} PRIVATE $<$<C_COMPILER_ID:GNU>:-frecord-gcc-switches>)
+    endif()
+endforeach()
 
 if(DECANT_PROGRAMS)
     add_subdirectory(deploy)

@@ -22,9 +22,9 @@ else()
         list(REMOVE_DUPLICATES found)
         set(GRPC_STATIC_LIBRARIES ${found} CACHE INTERNAL "Linker options for a static gRPC")
     endif()
-    set_target_properties(decant-velero PROPERTIES LINKER_LANGUAGE C POSITION_INDEPENDENT_CODE OFF)
+    set_target_properties(decant-velero PROPERTIES LINKER_LANGUAGE C)
     # The dependency file lists the linked archives, whose licences the image must contain.
-    target_link_options(decant-velero PRIVATE -static LINKER:--dependency-file=${CMAKE_BINARY_DIR}/bin/decant-velero.d)
+    target_link_options(decant-velero PRIVATE -static-pie LINKER:--dependency-file=${CMAKE_BINARY_DIR}/bin/decant-velero.d)
     target_link_libraries(decant-velero PRIVATE ${archives} -Wl,--start-group ${GRPC_STATIC_LIBRARIES}
         -lprotobuf-c -ljansson -lssl -lcrypto -lstdc++ -lm -Wl,--end-group)
     # CMake 3.27 and later would override --dependency-file with a file of their own.

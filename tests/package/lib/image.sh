@@ -78,6 +78,7 @@ test_image()
     expect "$image: umoci unpacks it" unpack "$archive" "$bundle"
     expect "$image: no shell" no_shell "$bundle"
     expect "$image: nothing is setuid" no_setuid "$bundle"
+    expect "$image: is hardened" "$REPO/deploy/package/check-hardening" "$archive"
     expect "$image: runs in it" runs "$bundle" "$image"
     expect "$image: authorities are there" test -s "$bundle/rootfs/etc/ssl/certs/ca-certificates.crt"
     expect "$image: the bill of materials is complete" \
