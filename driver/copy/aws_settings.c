@@ -8,6 +8,7 @@
 
 #include "base/num.h"
 #include "base/system/credential_helper.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
@@ -70,18 +71,14 @@ static const char *get_profile_variable(void)
     return copy_getenv("AWS_PROFILE") ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
 }
 
-static int set_if_unset(struct copy_aws *aws, enum setting i, const char *value,
-                        struct dc_err *err)
+static void set_if_unset(struct copy_aws *aws, enum setting i, const char *value)
 {
     char **place = get_setting_field(aws, i);
 
     if (!value || !value[0] || *place)
-        return 0;
-    *place = strdup(value);
-    if (!*place)
-        return dc_fail(err, DC_NO_MEMORY, 0, "settings for S3");
+        return;
+    *place = dc_xstrdup(value);
     dc_pasted_trim(*place);
-    return 0;
 }
 
 /*
@@ -118,11 +115,11 @@ static int read_profile(struct copy_aws *aws, const struct ini_file *file, struc
         aws->has_profile = true;
         nested = is_endpoint_of_s3(e) ? e->value : nested;
         for (unsigned i = first; i < SETTINGS && !e->parent[0]; i++)
-            if (strcasecmp(e->name, names[i].in_file) == 0 &&
-                set_if_unset(aws, (enum setting)i, e->value, err) != 0)
-                return -1;
+            if (strcasecmp(e->name, names[i].in_file) == 0)
+                set_if_unset(aws, (enum setting)i, e->value);
     }
-    return set_if_unset(aws, ENDPOINT, nested, err);
+    set_if_unset(aws, ENDPOINT, nested);
+    return 0;
 }
 
 static const char *get_variable(enum setting i)
@@ -156,7 +153,8 @@ static int read_services_section(struct copy_aws *aws, const struct ini_file *fi
         exists = true;
         if (is_endpoint_of_s3(e)) {
             free(dc_steal(aws->endpoint));
-            return set_if_unset(aws, ENDPOINT, e->value, err);
+            set_if_unset(aws, ENDPOINT, e->value);
+            return 0;
         }
     }
     return exists ? 0
@@ -173,12 +171,9 @@ static int read_file(struct copy_aws *aws, const char *variable, const char *nam
     DC_AUTO(ini_done) struct ini_file file = {0};
     dc_autofree char *in_home = NULL;
 
-    if (home && (!path || dc_starts_with(path, "~/"))) {
-        path = in_home =
-            path ? dc_asprintf("%s%s", home, path + 1) : dc_asprintf("%s/.aws/%s", home, name);
-        if (!path)
-            return dc_fail(err, DC_NO_MEMORY, 0, "settings for S3");
-    }
+    if (home && (!path || dc_starts_with(path, "~/")))
+        path = in_home = path ? dc_xasprintf("%s%s", home, path + 1)
+                              : dc_xasprintf("%s/.aws/%s", home, name);
     if (!path)
         return 0;
     if (ini_read(path, &file, err) != 0)
@@ -206,8 +201,7 @@ int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
 
     for (unsigned i = 0; i < SETTINGS; i++)
-        if (set_if_unset(&aws, (enum setting)i, get_variable((enum setting)i), err) != 0)
-            return -1;
+        set_if_unset(&aws, (enum setting)i, get_variable((enum setting)i));
     if (read_file(&aws, "AWS_SHARED_CREDENTIALS_FILE", "credentials", err) != 0 ||
         read_file(&aws, "AWS_CONFIG_FILE", "config", err) != 0)
         return -1;
@@ -244,10 +238,10 @@ static int read_keys_from_program(struct copy_aws *aws, const struct dc_child *p
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected JSON with Version 1, AccessKeyId and SecretAccessKey");
     dc_secret_free(&aws->token);
-    if (set_if_unset(aws, TOKEN, token[0] ? token : NULL, err) != 0 ||
-        set_if_unset(aws, SECRET, secret, err) != 0)
-        return -1;
-    return set_if_unset(aws, KEY_ID, id, err);
+    set_if_unset(aws, TOKEN, token);
+    set_if_unset(aws, SECRET, secret);
+    set_if_unset(aws, KEY_ID, id);
+    return 0;
 }
 
 int copy_aws_run_credential_helper(struct copy_aws *aws, struct dc_err *err)

@@ -12,16 +12,16 @@
 #include <unistd.h>
 
 #include "base/system/files.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 
 static int check_empty(const char *directory, const char *file, struct dc_err *err)
 {
+    dc_autofree char *part = dc_xcheck(dc_part_file_find(file));
     DC_AUTO(dc_dir_close_at) DIR *dir = opendir(directory);
-    dc_autofree char *part = dir ? dc_part_file_find(file) : NULL;
     const struct dirent *e;
 
-    if (!part)
+    if (!dir)
         return dc_fail(err, DC_DEVICE, errno, "read the directory %s", directory);
     while (errno = 0, (e = readdir(dir)) != NULL) {
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
@@ -54,10 +54,8 @@ int copy_disk_file_begin(struct copy_disk_file *d, const struct dc_disk_file_rec
                          const struct dc_fill_spec *spec, struct copy_target *target,
                          struct dc_err *err)
 {
-    dc_autofree char *file = dc_asprintf("%s/" DC_IMAGE_NAME, target->path);
+    dc_autofree char *file = dc_xasprintf("%s/" DC_IMAGE_NAME, target->path);
 
-    if (!file)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     if (check_empty(target->path, file, err) != 0)
         return -1;
     *d = (struct copy_disk_file){

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "copy/arguments.h"
@@ -43,17 +44,15 @@ static int read_hub_token(bool allows_stored, char **ret, struct dc_err *err)
     size_t i = 0;
 
     if (token) {
-        *ret = strdup(token);
-        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "token");
+        *ret = dc_xstrdup(token);
+        return 0;
     }
     while (i < DC_LEN(places) && !copy_getenv(places[i][0]))
         i++;
     if (!allows_stored || i == DC_LEN(places) ||
         copy_env_is_true("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
         return 0;
-    dc_autofree char *path = dc_asprintf("%s%s", copy_getenv(places[i][0]), places[i][1]);
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    dc_autofree char *path = dc_xasprintf("%s%s", copy_getenv(places[i][0]), places[i][1]);
     return access(path, R_OK) == 0 ? copy_settings_read(path, ret, err) : 0;
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "base/system/part_file.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "sink/target.h"
@@ -91,11 +92,9 @@ static mode_t choose_mode(const struct stat *old, const struct stat *now)
 
 int copy_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err)
 {
-    dc_autofree struct attribute_copy *c = malloc(sizeof *c);
+    dc_autofree struct attribute_copy *c = dc_xmalloc(sizeof *c);
     struct stat old, now;
 
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "permissions of the target");
     c->from = from;
     c->to = to;
     if (fstat(from, &old) != 0)
@@ -124,12 +123,10 @@ int copy_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err
 /* Returns the permissions that open() allows a new file: a default ACL overrides the umask. */
 static mode_t get_creation_limit(const char *path)
 {
-    dc_autofree char *copy = strdup(path), *acl = malloc(XATTR_SIZE_MAX);
+    dc_autofree char *copy = dc_xstrdup(path), *acl = dc_xmalloc(XATTR_SIZE_MAX);
     struct posix_acl_xattr_entry e;
     mode_t group = 0;
 
-    if (!copy || !acl)
-        return S_IRWXU;
     const ssize_t len =
         getxattr(dirname(copy), "system.posix_acl_default", acl, XATTR_SIZE_MAX);
     if (len <= 0) {

@@ -14,6 +14,7 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "base/time/duration.h"
@@ -243,12 +244,10 @@ static int check_lookalike(const struct copy_settings *s, unsigned format, struc
 static int check_disk_in_directory(const struct copy_settings *s, unsigned format,
                                    struct dc_err *err)
 {
-    dc_autofree char *image = dc_asprintf("%s/" DC_IMAGE_NAME, s->source);
+    dc_autofree char *image = dc_xasprintf("%s/" DC_IMAGE_NAME, s->source);
     struct disk_probe c;
     struct stat st;
 
-    if (!image)
-        return dc_fail(err, DC_NO_MEMORY, 0, "DISK");
     if (is_push_to_chain(s) || format >= COPY_FILE_TAR || lstat(image, &st) != 0 ||
         !S_ISREG(st.st_mode))
         return 0;
@@ -369,9 +368,7 @@ static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
                                  &(struct dc_err){0}) != 0)
         return 0; /* The push itself will report this error. */
     const char *name = strrchr(source, '/') + 1;
-    dc_autofree char *path = dc_asprintf("%s%s", store->path, name);
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    dc_autofree char *path = dc_xasprintf("%s%s", store->path, name);
     if (writes_object(store->name, name) && is_same_file(path, source))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the push would replace its own source, %s. Use another URL",

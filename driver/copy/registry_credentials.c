@@ -16,6 +16,7 @@
 #include "base/num.h"
 #include "base/system/credential_helper.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
 #include "copy/arguments.h"
@@ -37,20 +38,18 @@ static int parse_helper_output(const struct dc_buf *out, struct copy_source *src
         return dc_fail(err, DC_BAD_INPUT, 0, "its output has no Username and Secret");
     if (dc_pasted_check(user, err) != 0 || dc_pasted_check(secret, err) != 0)
         return -1;
-    src->user = strdup(user);
-    src->password = strdup(secret);
-    return src->user && src->password ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "login");
+    src->user = dc_xstrdup(user);
+    src->password = dc_xstrdup(secret);
+    return 0;
 }
 
 static int run_credential_helper(const char *helper, const char *server,
                                  struct copy_source *src, struct dc_err *err)
 {
-    dc_autofree char *name = dc_asprintf("docker-credential-%s", helper);
+    dc_autofree char *name = dc_xasprintf("docker-credential-%s", helper);
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
     char get[] = "get", *const args[] = {name, get, NULL};
 
-    if (!name)
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (strchr(helper, '/'))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the name of its credential helper contains a '/'");
@@ -114,7 +113,7 @@ static char *make_path(const char *variable, const char *below)
 {
     const char *value = getenv(variable);
 
-    return value && value[0] ? dc_asprintf("%s%s", value, below) : NULL;
+    return value && value[0] ? dc_xasprintf("%s%s", value, below) : NULL;
 }
 
 static char *choose_path(char *wanted, char *usual)
@@ -129,7 +128,7 @@ void copy_load_registry_credentials(const struct dc_reference *image, struct cop
     char *paths[] = {
         choose_path(make_path("REGISTRY_AUTH_FILE", ""),
                     choose_path(make_path("XDG_RUNTIME_DIR", "/containers/auth.json"),
-                                dc_asprintf("/run/containers/%u/auth.json", getuid()))),
+                                dc_xasprintf("/run/containers/%u/auth.json", getuid()))),
         choose_path(make_path("XDG_CONFIG_HOME", "/containers/auth.json"),
                     make_path("HOME", "/.config/containers/auth.json")),
         choose_path(make_path("DOCKER_CONFIG", "/config.json"),

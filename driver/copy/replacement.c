@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "base/system/file_system.h"
+#include "base/system/required_memory.h"
 #include "chain/names.h"
 #include "copy/inherit_access.h"
 #include "decant/cleanup.h"
@@ -22,12 +23,10 @@
 /* Detects before the download what would make the rename fail. */
 static int check_replaceable(const char *path, int fd, struct dc_err *err)
 {
-    dc_autofree char *copy = strdup(path);
+    dc_autofree char *copy = dc_xstrdup(path);
     struct statx file = {0};
     struct stat parent;
 
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     const char *directory = dirname(copy);
     const bool is_known = statx(fd, "", AT_EMPTY_PATH, STATX_UID, &file) == 0;
     if (file.stx_attributes & STATX_ATTR_MOUNT_ROOT)
@@ -140,8 +139,6 @@ static bool has_journal(const struct copy_replacement *r)
 static int check_unrelated(const struct copy_replacement *r, const char *part,
                            const struct copy_source *source, struct dc_err *err)
 {
-    if (!part)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     if (copy_is_source(source, part))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "SOURCE is %s, the temporary file of this copy; choose another TARGET",
@@ -157,7 +154,7 @@ int copy_replacement_open(struct copy_replacement *r, const char *path,
                           const struct copy_source *source, const char *journal,
                           struct dc_err *err)
 {
-    dc_autofree char *leftover = dc_part_file_find(path);
+    dc_autofree char *leftover = dc_xcheck(dc_part_file_find(path));
 
     r->journal = journal;
     r->has_same_access = true;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 
@@ -23,12 +24,7 @@ void copy_print_line(FILE *out, const char *fmt, ...)
     va_start(args, fmt);
     int n = vasprintf(&text, fmt, args);
     va_end(args);
-    if (n < 0) {
-        text = NULL;
-        (void)fputs("out of memory\n", out);
-        return;
-    }
-    for (const char *at = text; *at;) {
+    for (const char *at = dc_xcheck(n < 0 ? NULL : text); *at;) {
         char escape[DC_VISIBLE_SIZE];
         bool printable;
         const size_t len = dc_scan_printable_char(at, &printable);

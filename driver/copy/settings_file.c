@@ -13,6 +13,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/system/required_memory.h"
+
 #define FILE_MAX (4 * DC_MIB) /* Enough for about 20,000 profiles. */
 #define BLANKS   " \t\r\n"
 
@@ -48,11 +50,9 @@ char *copy_trim(char *text)
 
 int copy_settings_read(const char *path, char **ret, struct dc_err *err)
 {
-    dc_autofree char *bytes = malloc(FILE_MAX + 1);
+    dc_autofree char *bytes = dc_xmalloc(FILE_MAX + 1);
 
     *ret = NULL;
-    if (!bytes)
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
     FILE *file = fopen(path, "re");
     if (!file)
         return errno == ENOENT || errno == ENOTDIR
@@ -65,7 +65,7 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
      */
     const int failure = ferror(file) && errno != EISDIR ? errno : 0;
     (void)fclose(file);
-    *ret = len <= FILE_MAX && failure == 0 ? malloc(DC_PLAIN_TEXT_ROOM(len)) : NULL;
+    *ret = len <= FILE_MAX && failure == 0 ? dc_xmalloc(DC_PLAIN_TEXT_ROOM(len)) : NULL;
     if (*ret)
         (void)dc_normalize_text(bytes, len, *ret);
     explicit_bzero(bytes, len);
@@ -73,7 +73,7 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is larger than %llu MiB; expected a configuration file", path,
                        FILE_MAX / DC_MIB);
-    return *ret ? 0 : dc_fail(err, failure ? DC_BAD_INPUT : DC_NO_MEMORY, failure, "%s", path);
+    return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, failure, "%s", path);
 }
 
 /* --- Sections and settings --- */
@@ -120,9 +120,7 @@ int ini_read(const char *path, struct ini_file *ret, struct dc_err *err)
         return -1;
     for (; ret->text && ret->text[ret->len]; ret->len++)
         lines += ret->text[ret->len] == '\n';
-    ret->entries = calloc(lines, sizeof *ret->entries);
-    if (!ret->entries)
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
+    ret->entries = dc_xcalloc(lines, sizeof *ret->entries);
     char *rest = ret->text;
     for (size_t number = 1; rest; number++) {
         char *line = strsep(&rest, "\n");

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "copy/exit_codes.h"
 
@@ -97,10 +98,8 @@ void copy_block_signals(void)
 int copy_start_signal_thread(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
                              const char *last_words, struct copy_stop **ret, struct dc_err *err)
 {
-    struct copy_stop *s = calloc(1, sizeof *s);
+    struct copy_stop *s = dc_xcalloc(1, sizeof *s);
 
-    if (!s)
-        return dc_fail(err, DC_NO_MEMORY, 0, "signals");
     *s = (struct copy_stop){.work.run = on_stop_requested,
                             .loop = loop,
                             .on_stop = asked,

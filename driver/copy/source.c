@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -175,7 +176,7 @@ static void suggest_gcloud_credentials(struct copy_source *src)
 {
     const char *home = getenv("HOME");
     dc_autofree char *path =
-        home ? dc_asprintf("%s/.config/gcloud/application_default_credentials.json", home)
+        home ? dc_xasprintf("%s/.config/gcloud/application_default_credentials.json", home)
              : NULL;
 
     if (path && access(path, F_OK) == 0)
@@ -195,9 +196,7 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
         return 0;
     }
     fd = open(path, O_RDONLY | O_CLOEXEC);
-    src->password = calloc(1, KEY_FILE_MAX + 1);
-    if (!src->password)
-        return dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
+    src->password = dc_xcalloc(1, KEY_FILE_MAX + 1);
     errno = 0;
     size_t n = fd < 0 ? 0 : dc_file_read_at(fd, src->password, KEY_FILE_MAX, 0);
     if (n == 0 || n == KEY_FILE_MAX)
@@ -222,10 +221,10 @@ static int use_web_identity(struct copy_aws *aws, struct copy_source *src, struc
     if (dc_temporary_credentials_get(src->spec.login, &first, err) != 0)
         return -1;
     dc_secret_free(&aws->token);
-    aws->key_id = strdup(first.user);
-    aws->secret = strdup(first.password);
-    aws->token = strdup(strchr(first.header, ' ') + 1);
-    return aws->key_id && aws->secret && aws->token ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "keys");
+    aws->key_id = dc_xstrdup(first.user);
+    aws->secret = dc_xstrdup(first.password);
+    aws->token = dc_xstrdup(strchr(first.header, ' ') + 1);
+    return 0;
 }
 
 /*
@@ -372,10 +371,8 @@ static int parse_user_option(const char *user, struct copy_source *src, struct d
             err, DC_BAD_INPUT, 0,
             "--user %s: the password is missing; set the environment variable DECANT_PASSWORD",
             user);
-    src->user = strndup(user, strcspn(user, ":"));
-    src->password = strdup(password);
-    if (!src->user || !src->password)
-        return dc_fail(err, DC_NO_MEMORY, 0, "user");
+    src->user = dc_xstrndup(user, strcspn(user, ":"));
+    src->password = dc_xstrdup(password);
     dc_pasted_trim(src->password);
     if (dc_pasted_check(src->password, err) != 0)
         return dc_wrap(err, "the password of --user");
@@ -474,9 +471,7 @@ static int apply_registry_options(const struct copy_settings *s, struct copy_sou
             return -1;
         copy_load_registry_credentials(&image, src);
     }
-    src->path = malloc(cap);
-    if (!src->path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "SOURCE");
+    src->path = dc_xmalloc(cap);
     if (dc_reference_add_options(src->spec.url, &choice, s->plain_http, src->path, cap, err) !=
         0)
         return dc_wrap(err, "SOURCE");

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/system/part_file.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
@@ -43,9 +43,10 @@ bool copy_is_source(const struct copy_source *source, const char *path)
 static char *resolve_parent(const char *path)
 {
     const char *slash = strrchr(path, '/');
-    dc_autofree char *dir = slash ? strndup(path, (size_t)(slash - path) + 1) : strdup(".");
+    dc_autofree char *dir =
+        slash ? dc_xstrndup(path, (size_t)(slash - path) + 1) : dc_xstrdup(".");
 
-    return dir ? realpath(dir, NULL) : NULL;
+    return realpath(dir, NULL);
 }
 
 /* Returns a malloc'ed path that is the same before and after the file is created. */
@@ -57,8 +58,8 @@ static char *resolve_target(const char *path)
         return resolved;
     dc_autofree char *dir = resolve_parent(path);
     const char *slash = strrchr(path, '/');
-    return dir ? dc_asprintf("%s/%s", dir[1] ? dir : "", slash ? slash + 1 : path)
-               : strdup(path);
+    return dir ? dc_xasprintf("%s/%s", dir[1] ? dir : "", slash ? slash + 1 : path)
+               : dc_xstrdup(path);
 }
 
 /*
@@ -191,8 +192,6 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
     if (rc != 0 || (s->journal && check_journal(s, source, err) != 0))
         return -1;
     t.path = resolve_target(s->target);
-    if (!t.path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     *ret = t;
     return 0;
 }
@@ -200,9 +199,8 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
 /* Tests the lock that a running copy holds on its staging directory. */
 static bool is_directory_held(const struct copy_target *t)
 {
-    dc_autofree char *path = dc_asprintf("%s/" DC_FILES_STAGING, t->path);
-    dc_autoclose int fd =
-        path ? open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    dc_autofree char *path = dc_xasprintf("%s/" DC_FILES_STAGING, t->path);
+    dc_autoclose int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
     return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }

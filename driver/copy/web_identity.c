@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/system/thread.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -190,13 +191,11 @@ static int choose_service(struct copy_web_identity *w, const char *region, const
 
     if (!given && region && !dc_object_url_set_region(&checked, region))
         return dc_fail(err, DC_BAD_INPUT, 0, "\"%.40s\" is not an AWS region", region);
-    w->url = given ? strdup(given)
-                   : dc_asprintf("https://sts%s%s.amazonaws.com%s", region ? "." : "",
-                                 checked.region,
-                                 strncmp(checked.region, "cn-", 3) == 0 ? ".cn" : "");
-    w->ca_pem = given && ca_pem ? strdup(ca_pem) : NULL;
-    if (!w->url || (given && ca_pem && !w->ca_pem))
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
+    w->url = given ? dc_xstrdup(given)
+                   : dc_xasprintf("https://sts%s%s.amazonaws.com%s", region ? "." : "",
+                                  checked.region,
+                                  strncmp(checked.region, "cn-", 3) == 0 ? ".cn" : "");
+    w->ca_pem = given && ca_pem ? dc_xstrdup(ca_pem) : NULL;
     return 0;
 }
 
@@ -208,14 +207,10 @@ static void close_at(struct copy_web_identity **w)
 int copy_web_identity_open(const char *region, const char *ca_pem,
                            struct copy_web_identity **ret, struct dc_err *err)
 {
-    DC_AUTO(close_at) struct copy_web_identity *w = calloc(1, sizeof *w);
+    DC_AUTO(close_at) struct copy_web_identity *w = dc_xcalloc(1, sizeof *w);
 
-    if (w) {
-        dc_monitor_init(&w->monitor);
-        w->credentials = dc_temporary_credentials_new();
-    }
-    if (!w || !w->credentials)
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
+    dc_monitor_init(&w->monitor);
+    w->credentials = dc_xcheck(dc_temporary_credentials_new());
     if (choose_service(w, region, ca_pem, err) != 0)
         return -1;
     for (unsigned failures = 0; exchange_token(w, failures, err) != 0;
