@@ -4,6 +4,7 @@
 #include "copy/options.h"
 #include "decant/fill.h"
 #include "decant/source.h"
+#include "fill/path_conflicts.h"
 #include "net/url.h"
 
 /* --- The SOURCE argument and its credentials --- */
@@ -17,7 +18,7 @@ struct copy_source {
     /* `token` followed by the --header lines, or NULL if there is no token. */
     const char **headers;
     char *path;             /* Storage for a decoded or generated URL, or NULL. */
-    char *archive;          /* Path of the OCI archive, or NULL. */
+    struct stat file;       /* From dc_source_stat(). */
     bool has_files;         /* The source is copied as a tree of files. */
     char name[DC_URL_NAME]; /* Display name, without credentials or query. */
     /* Explains which local credentials were used, or why none were. May be "". */
@@ -99,9 +100,6 @@ int copy_target_parse(const struct copy_settings *s, const struct copy_source *s
  */
 void copy_target_wait_for_release(const struct copy_target *t);
 void copy_target_done(struct copy_target *t); /* Accepts a zeroed struct. */
-/* Return whether both exist, and are the same file or device. */
-bool copy_is_same_file(const char *one, const char *other);
-bool copy_is_source(const struct copy_source *source, const char *path);
 
 /* --- Options that conflict with each other, with SOURCE or with TARGET --- */
 

@@ -18,7 +18,6 @@
 #include "copy/replacement.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "copy/source_hold.h"
 #include "files/files_probe.h"
 #include "location/source_kinds.h"
 #include "sandbox/sandbox.h"
@@ -29,8 +28,6 @@ struct copy {
     const struct copy_settings *s;
     const struct dc_sandbox_options *sandbox;
     struct copy_source source;
-    struct copy_source_hold hold;
-    struct dc_err hold_err; /* Why the copy was cancelled, if its source got a writer. */
     struct copy_target target;
     struct copy_replacement replacement; /* Used only if the target is a file. */
     struct copy_disk_file disk_file;
@@ -43,20 +40,13 @@ struct copy {
     char interrupt_message[512];
 };
 
-static void record_progress(struct copy *c, const struct dc_fill_progress *progress)
-{
-    c->result.connections = DC_MAX(c->result.connections, progress->connections);
-    c->result.progress = *progress;
-    copy_display_update(&c->display, progress);
-}
-
-static void on_progress(void *arg, const struct dc_fill_progress *progress)
+static void record_progress(void *arg, const struct dc_fill_progress *progress)
 {
     struct copy *c = arg;
 
-    record_progress(c, progress);
-    if (c->hold_err.kind == DC_OK && copy_source_hold_renew(&c->hold, &c->hold_err) != 0)
-        dc_sandboxed_cancel(c->fill);
+    c->result.connections = DC_MAX(c->result.connections, progress->connections);
+    c->result.progress = *progress;
+    copy_display_update(&c->display, progress);
 }
 
 static void on_done(void *arg, const struct dc_fill_progress *progress,
@@ -66,7 +56,7 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
 
     c->fill = NULL;
     record_progress(c, progress);
-    c->result.err = c->hold_err.kind != DC_OK ? c->hold_err : *err;
+    c->result.err = *err;
     c->result.code = copy_exit_code_for_error(&c->result.err, progress->format);
     dc_loop_stop(c->loop);
 }
@@ -116,27 +106,15 @@ static struct dc_fill_spec make_fill_spec(const struct copy *c)
                                  .device_nodes = s->device_nodes};
 }
 
-static int hold_source(struct copy *c, struct dc_err *err)
-{
-    const struct dc_source_spec *spec = &c->source.spec;
-
-    if (dc_source_has_trait(spec, DC_TRAIT_PIPE)) /* The shell may have opened a disk. */
-        return spec->fd == STDIN_FILENO ? copy_source_hold_take(&c->hold, "/dev/stdin", err)
-                                        : 0;
-    if (!dc_source_has_trait(spec, DC_TRAIT_PATH) || c->source.archive)
-        return 0;
-    return copy_source_hold_take(&c->hold, spec->url, err);
-}
-
 static int start_copy(struct copy *c, struct dc_err *err)
 {
-    const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = c};
+    const struct dc_fill_events ev = {.progress = record_progress, .done = on_done, .arg = c};
 
     copy_format_interrupt_message(c->s->target, c->target.kind,
                                   c->s->journal || c->source.has_files, c->interrupt_message,
                                   sizeof c->interrupt_message);
     copy_target_wait_for_release(&c->target);
-    if (hold_source(c, err) != 0 || dc_loop_new(&c->loop, err) != 0 ||
+    if (dc_loop_new(&c->loop, err) != 0 ||
         copy_start_signal_thread(c->loop, on_stop, c, c->interrupt_message, &c->stop, err) != 0)
         return -1;
     if (c->target.kind == DC_TARGET_FILE) {
@@ -145,7 +123,11 @@ static int start_copy(struct copy *c, struct dc_err *err)
             return -1;
         c->spec.target_path = c->replacement.part.path;
     }
-    return dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err);
+    if (dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err) != 0)
+        return -1;
+    if (c->target.kind == DC_TARGET_FILE)
+        dc_sandboxed_add_replaced(c->fill, c->target.path);
+    return 0;
 }
 
 static int commit_file(struct copy *c, struct dc_err *err)
@@ -283,7 +265,6 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
         copy_print_line(stderr, "decant copy: %s", err.msg);
         code = err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
-    copy_source_hold_release(&c.hold);
     copy_source_done(&c.source);
     copy_target_done(&c.target);
     copy_disk_file_done(&c.disk_file);

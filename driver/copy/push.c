@@ -25,9 +25,9 @@
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "copy/source_hold.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
+#include "fill/source_hold.h"
 #include "push/missing_data.h"
 #include "push/ownership/standalone.h"
 #include "push/push.h"
@@ -307,7 +307,7 @@ struct push_command {
     /* The settings with URL as the source. `to` points into them. */
     struct copy_settings as_source;
     struct copy_source to; /* The destination, parsed and authenticated like a source. */
-    struct copy_source_hold hold;
+    struct dc_source_hold hold;
     struct dc_err hold_err; /* Why the push was stopped, if DISK got a writer. */
     struct dc_loop *loop;
     struct copy_display display;
@@ -446,7 +446,7 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
 {
     struct push_command *c = arg;
 
-    if (!c->interrupted && copy_source_hold_renew(&c->hold, &c->hold_err) != 0)
+    if (!c->interrupted && dc_source_hold_renew(&c->hold, &c->hold_err) != 0)
         c->interrupted = true;
     c->shown.state = DC_FILL_WRITING;
     c->shown.written = c->shown.pulled = p->disk;
@@ -466,7 +466,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
     struct copy_stop *stop = NULL;
     int rc = -1;
 
-    if (copy_source_hold_take(&c->hold, c->s->source, err) == 0 &&
+    if (dc_source_hold_take(&c->hold, c->s->source, err) == 0 &&
         dc_loop_new(&c->loop, err) == 0 &&
         copy_start_signal_thread(c->loop, on_stop, c,
                                  c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
@@ -479,7 +479,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
     }
     if (rc != 0 && c->hold_err.kind != DC_OK)
         *err = c->hold_err;
-    copy_source_hold_release(&c->hold);
+    dc_source_hold_release(&c->hold);
     copy_end_signal_thread(stop);
     dc_loop_free(c->loop);
     return rc;

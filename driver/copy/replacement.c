@@ -139,11 +139,15 @@ static bool has_journal(const struct copy_replacement *r)
 static int check_unrelated(const struct copy_replacement *r, const char *part,
                            const struct copy_source *source, struct dc_err *err)
 {
-    if (copy_is_source(source, part))
+    const struct dc_fill_spec paths = {
+        .target = DC_TARGET_FILE, .target_path = part, .journal_path = r->journal};
+    const enum dc_path_conflict conflict = dc_find_path_conflict(&paths, &source->file);
+
+    if (conflict == DC_CONFLICT_TARGET_IS_SOURCE)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "SOURCE is %s, the temporary file of this copy; choose another TARGET",
                        part);
-    if (r->journal && copy_is_same_file(r->journal, part))
+    if (conflict == DC_CONFLICT_JOURNAL_IS_TARGET)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "--journal %s is the temporary file of this copy; choose another name",
                        r->journal);

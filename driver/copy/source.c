@@ -291,7 +291,6 @@ static int parse_url_source(const char *word, struct copy_source *src, struct dc
     if (dc_location_parse(&src->spec, &location, err) != 0)
         return dc_wrap(err, "SOURCE");
     memcpy(src->name, location.name, sizeof src->name);
-    src->archive = dc_steal(location.file);
     return 0;
 }
 
@@ -526,7 +525,8 @@ int copy_source_parse(const struct copy_settings *s, struct copy_source *ret,
     if ((is_url ? parse_url_source : kinds[i].take)(word, src, err) == 0 &&
         copy_apply_access_options(s, src, err) == 0 &&
         copy_load_bucket_credentials(s, src, err) == 0 &&
-        apply_registry_options(s, src, err) == 0 && copy_apply_file_options(s, src, err) == 0)
+        apply_registry_options(s, src, err) == 0 && copy_apply_file_options(s, src, err) == 0 &&
+        dc_source_stat(&src->spec, &src->file, err) == 0)
         return 0;
     copy_source_done(src);
     return -1;
@@ -549,6 +549,5 @@ void copy_source_done(struct copy_source *src)
     free(src->user);
     free(src->ca_pem);
     free(src->path);
-    free(src->archive);
     *src = (struct copy_source){0};
 }

@@ -14,30 +14,8 @@
 #include "chain/names.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
-#include "location/source_kinds.h"
-#include "sink/loop_devices.h"
 
 enum { RELEASE_MS = 3000, RELEASE_STEP_MS = 10 };
-
-bool copy_is_same_file(const char *one, const char *other)
-{
-    struct stat a, b;
-
-    return stat(one, &a) == 0 && stat(other, &b) == 0 && dc_is_same_file_or_device(&a, &b);
-}
-
-bool copy_is_source(const struct copy_source *source, const char *path)
-{
-    const struct dc_source_spec *spec = &source->spec;
-    struct stat from, to;
-    int rc = -1;
-
-    if (dc_source_has_trait(spec, DC_TRAIT_PATH))
-        rc = stat(source->archive ? source->archive : spec->url, &from);
-    else if (dc_source_has_trait(spec, DC_TRAIT_PIPE))
-        rc = fstat(spec->fd, &from);
-    return rc == 0 && stat(path, &to) == 0 && dc_is_same_file_or_device(&from, &to);
-}
 
 /* Returns the resolved, malloc'ed parent directory of path, or NULL if it does not exist. */
 static char *resolve_parent(const char *path)
@@ -63,22 +41,10 @@ static char *resolve_target(const char *path)
 }
 
 /*
- * Returns whether path is on the /dev file system. Mounts below it, such as /dev/shm, do not
- * count.
- */
-static bool is_in_dev_directory(const char *path)
-{
-    dc_autofree char *dir = resolve_parent(path);
-    struct stat dev, st;
-
-    return dir && (strcmp(dir, "/dev") == 0 || strncmp(dir, "/dev/", 5) == 0) &&
-           stat("/dev", &dev) == 0 && stat(dir, &st) == 0 && st.st_dev == dev.st_dev;
-}
-
-/*
  * Checks whether a missing TARGET may be created as a file. Creation errors are reported later.
  */
-static int check_missing_target(const struct copy_settings *s, struct dc_err *err)
+static int check_missing_target(const struct copy_settings *s, bool is_in_dev,
+                                struct dc_err *err)
 {
     struct stat st;
 
@@ -87,7 +53,7 @@ static int check_missing_target(const struct copy_settings *s, struct dc_err *er
             err, DC_DEVICE, 0,
             "TARGET %s does not exist; --content archive needs an existing directory",
             s->target);
-    if (is_in_dev_directory(s->target))
+    if (is_in_dev)
         return dc_fail(
             err, DC_DEVICE, 0,
             "TARGET %s: there is no such device, and Decant does not create files in /dev",
@@ -98,7 +64,7 @@ static int check_missing_target(const struct copy_settings *s, struct dc_err *er
 }
 
 static int check_existing_target(const struct copy_settings *s, const struct stat *st,
-                                 enum dc_target_kind *ret, struct dc_err *err)
+                                 bool is_in_dev, enum dc_target_kind *ret, struct dc_err *err)
 {
     if (S_ISDIR(st->st_mode)) {
         /* The engine checks that the backup is one of a directory. */
@@ -122,7 +88,7 @@ static int check_existing_target(const struct copy_settings *s, const struct sta
                        "TARGET %s is an open file descriptor, whose file cannot be replaced; "
                        "specify the path of the file",
                        s->target);
-    if (S_ISREG(st->st_mode) && is_in_dev_directory(s->target))
+    if (is_in_dev)
         return dc_fail(err, DC_DEVICE, 0,
                        "TARGET %s is a regular file in /dev, probably created by mistake; "
                        "remove it, and specify the device",
@@ -148,48 +114,53 @@ static int check_directory(const char *path, enum dc_target_kind *ret, struct dc
     return 0;
 }
 
-static int detect_target_kind(const struct copy_settings *s, enum dc_target_kind *ret,
-                              struct dc_err *err)
+static int detect_target_kind(const struct copy_settings *s, bool is_in_dev,
+                              enum dc_target_kind *ret, struct dc_err *err)
 {
     struct stat st;
 
     *ret = DC_TARGET_FILE;
     if (stat(s->target, &st) == 0)
-        return check_existing_target(s, &st, ret, err);
+        return check_existing_target(s, &st, is_in_dev, ret, err);
     if (errno == ENOENT)
-        return check_missing_target(s, err);
+        return check_missing_target(s, is_in_dev, err);
     return dc_fail(err, DC_DEVICE, errno, "TARGET %s", s->target);
 }
 
-/* The journal gets overwritten too, so it must not be SOURCE or TARGET. */
-static int check_journal(const struct copy_settings *s, const struct copy_source *source,
+static int check_journal(const struct dc_fill_spec *paths, enum dc_path_conflict conflict,
                          struct dc_err *err)
 {
-    if (copy_is_source(source, s->journal))
-        return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is SOURCE itself", s->journal);
-    if (strcmp(s->journal, s->target) == 0 || copy_is_same_file(s->journal, s->target))
-        return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is TARGET itself", s->journal);
-    if (is_in_dev_directory(s->journal))
+    const char *journal = paths->journal_path;
+
+    if (conflict == DC_CONFLICT_JOURNAL_IS_SOURCE)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is SOURCE itself", journal);
+    if (conflict == DC_CONFLICT_JOURNAL_IS_TARGET)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is TARGET itself", journal);
+    if (conflict == DC_CONFLICT_JOURNAL_IN_DEV)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--journal %s is in /dev; expected the path of a regular file",
-                       s->journal);
-    return 0;
+                       "--journal %s is in /dev; expected the path of a regular file", journal);
+    return dc_refuse_path_conflict(paths, conflict, err);
 }
 
 int copy_target_parse(const struct copy_settings *s, const struct copy_source *source,
                       struct copy_target *ret, struct dc_err *err)
 {
+    /* The engine refuses these conflicts too, but the command words them for its user. */
+    const struct dc_fill_spec paths = {
+        .target = DC_TARGET_FILE, .target_path = s->target, .journal_path = s->journal};
+    const enum dc_path_conflict conflict = dc_find_path_conflict(&paths, &source->file);
     struct copy_target t = {0};
 
     if (strcmp(s->target, "-") == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "TARGET -: standard output cannot be a target; expected a block device "
                        "or a file; for a file with this name, use ./-");
-    if (copy_is_source(source, s->target))
+    if (conflict == DC_CONFLICT_TARGET_IS_SOURCE)
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
-    int rc = source->has_files ? check_directory(s->target, &t.kind, err)
-                               : detect_target_kind(s, &t.kind, err);
-    if (rc != 0 || (s->journal && check_journal(s, source, err) != 0))
+    int rc = source->has_files
+                 ? check_directory(s->target, &t.kind, err)
+                 : detect_target_kind(s, conflict == DC_CONFLICT_TARGET_IN_DEV, &t.kind, err);
+    if (rc != 0 || check_journal(&paths, conflict, err) != 0)
         return -1;
     t.path = resolve_target(s->target);
     *ret = t;

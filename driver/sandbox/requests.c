@@ -193,6 +193,16 @@ static int open_source(struct sandbox_requests *r, const char *path)
     return real ? open_regular(real) : deny_access();
 }
 
+static int open_guarded_source(struct sandbox_requests *r, const char *path)
+{
+    dc_autoclose int fd = open_source(r, path);
+
+    if (fd < 0)
+        return -1;
+    dc_fill_guard_check_input(r->guard, fd, path);
+    return r->guard->err.kind == DC_OK ? dc_steal_fd(&fd) : deny_access();
+}
+
 /*
  * Finds the disk in a mounted container image, and makes it the file that the child may open.
  */
@@ -258,7 +268,7 @@ static int open_spill(struct sandbox_requests *r)
 static void open_target(struct sandbox_requests *r, bool keep, struct dc_err *err)
 {
     close_target(r);
-    if (dc_target_open(&r->job->spec, keep, &r->target, err) == 0)
+    if (dc_fill_guard_open_target(r->guard, keep, &r->target, err) == 0)
         r->touched = true;
 }
 
@@ -281,6 +291,10 @@ static int read_journal(struct sandbox_requests *r, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
 
+    if (r->guard->err.kind != DC_OK) {
+        *err = r->guard->err;
+        return -1;
+    }
     if (journal_read_text(r->job->spec.journal_path, &text, err) != 0 || !text)
         return -1;
     r->has_journal = true;
@@ -366,7 +380,7 @@ static int do_request(struct sandbox_requests *r, const struct sandbox_message *
 {
     switch (m->type) {
     case SANDBOX_OPEN_SOURCE:
-        return open_source(r, m->text);
+        return open_guarded_source(r, m->text);
     case SANDBOX_CHECK_SIBLING:
         free(locate_sibling(r, m->text, err));
         return -1;

@@ -5,6 +5,7 @@
  */
 #pragma once
 #include "archive/safe_paths.h"
+#include "fill/guard.h"
 #include "sandbox/fed_source_proxy.h"
 #include "sandbox/job.h"
 #include "sandbox/network.h"
@@ -21,6 +22,7 @@ struct sandbox_requests {
     struct sandbox_network *network; /* Borrowed. NULL denies all network access. */
     /* Borrowed and optional. Set after sandbox_requests_init(). */
     struct dc_memory_account *memory;
+    struct dc_fill_guard *guard;  /* Borrowed. Set after sandbox_requests_init(). */
     char *source_path;            /* NULL unless the source is a file. */
     int source, source_directory; /* Opened only once, on the first request. Otherwise -1. */
     struct sandbox_task task;     /* Set after sandbox_requests_init(). */

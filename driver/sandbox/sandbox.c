@@ -129,9 +129,14 @@ static int choose_and_start(struct dc_sandboxed *c, const struct dc_sandbox_opti
     if (dc_kind_check(job->spec.source.kind, err) != 0)
         return -1;
     choose_user(job);
-    if (sandbox_supervise(c, job, options, err) == 0)
+    const bool is_safe =
+        job->kind != SANDBOX_FILL || dc_fill_guard_take(&c->guard, &job->spec) == 0;
+    if (!is_safe)
+        *err = c->guard.err;
+    else if (sandbox_supervise(c, job, options, err) == 0)
         return 0;
-    if (sandbox_check_in_process_fallback(job, err) != 0)
+    dc_fill_guard_release(&c->guard);
+    if (!is_safe || sandbox_check_in_process_fallback(job, err) != 0)
         return -1;
     return start_in_process(c, job, err);
 }
@@ -176,6 +181,11 @@ int dc_sandboxed_probe_start(struct dc_loop *loop, const struct dc_sandbox_optio
 }
 
 /* --- Controlling a running job --- */
+
+void dc_sandboxed_add_replaced(struct dc_sandboxed *c, const char *path)
+{
+    dc_fill_guard_add_replaced(c->own_fill ? dc_fill_get_guard(c->own_fill) : &c->guard, path);
+}
 
 void dc_sandboxed_set_limits(struct dc_sandboxed *c, uint64_t bytes_per_s, unsigned connections)
 {

@@ -111,9 +111,10 @@ struct dc_sandbox_options {
 struct dc_sandboxed;
 
 /*
- * Like dc_fill_start(), but an invalid spec may also be reported through done(). done() is
- * called only after the child has lost access to the target. A crash, hang or protocol
- * violation yields DC_INTERNAL. `options` is used only during this call.
+ * Like dc_fill_start(), but any error may be either returned or reported through done(). done()
+ * is called only after the child has lost access to the target, and `*ret` is invalid by then.
+ * A crash, hang or protocol violation yields DC_INTERNAL. `options` is used only during this
+ * call.
  */
 int dc_sandboxed_fill_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
                             const struct dc_fill_spec *spec,
@@ -126,6 +127,8 @@ int dc_sandboxed_probe_start(struct dc_loop *loop, const struct dc_sandbox_optio
                              const struct dc_source_spec *spec,
                              const struct dc_probe_events *events, char *ret_version,
                              struct dc_sandboxed **ret, struct dc_err *err);
+/* For a fill that has just been started. See dc_fill_guard_add_replaced(). */
+void dc_sandboxed_add_replaced(struct dc_sandboxed *c, const char *path);
 /* Changes the bandwidth and connection limits of a running fill. See dc_fill_limit(). */
 void dc_sandboxed_set_limits(struct dc_sandboxed *c, uint64_t bytes_per_s,
                              unsigned connections);

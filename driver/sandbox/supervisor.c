@@ -116,9 +116,12 @@ static void finish_job(struct dc_sandboxed *c, const struct dc_err *why)
         if (!sandbox_job_has_directory(&c->job) || c->requests.has_journal)
             report.progress.resumable = c->requests.has_journal;
     }
+    if (c->guard.err.kind != DC_OK)
+        err = c->guard.err;
     report.progress.state = DC_FILL_ENDED;
     if (c->version)
         memcpy(c->version, report.version, sizeof report.version);
+    dc_fill_guard_release(&c->guard);
     detach_job(c);
     free(c);
     if (filling.done)
@@ -238,6 +241,14 @@ static void save_report(struct dc_sandboxed *c, const struct sandbox_report *rep
         c->report.progress.shared_with[0] = '\0';
 }
 
+/* Cancels a fill whose source has got a writer, or is about to be overwritten. */
+static void renew_guard(struct dc_sandboxed *c)
+{
+    dc_fill_guard_renew(&c->guard);
+    if (c->guard.err.kind != DC_OK && !c->cancelled)
+        sandbox_send_cancel(c);
+}
+
 /* Handles a message. Returns false on a protocol violation. */
 static bool handle_message(struct sandbox_supervisor *s, const struct sandbox_message *m)
 {
@@ -255,6 +266,7 @@ static bool handle_message(struct sandbox_supervisor *s, const struct sandbox_me
         if (c->job.kind != SANDBOX_FILL || m->report.progress.state == DC_FILL_ENDED)
             return false;
         save_report(c, &m->report);
+        renew_guard(c);
         if (c->fill_events.progress)
             c->fill_events.progress(c->fill_events.arg, &c->report.progress);
         return true;
@@ -451,6 +463,9 @@ static int prepare_job(struct dc_sandboxed *c, const struct sandbox_job *job,
     sandbox_requests_init(&c->requests, &c->job, s->network);
     c->requests.memory = job->spec.source.memory;
     c->requests.task = c->task;
+    c->requests.guard = &c->guard;
+    if (job->kind == SANDBOX_FILL)
+        c->guard.spec = &c->job.spec;
     c->child = s;
     c->number = s->n_jobs + 1;
     c->release.fire = release_target;

@@ -26,6 +26,7 @@ struct dc_sandboxed {
     unsigned number; /* The job's number within its child. */
     struct sandbox_job job;
     struct sandbox_requests requests;
+    struct dc_fill_guard guard; /* Refers to `job.spec` once the job has a child. */
     bool cancelled;
     bool reported; /* SANDBOX_DONE was received. */
     unsigned cancel_ticks, release_tries;

@@ -5,9 +5,10 @@
  * A "fill" is one run of the engine: it reads a source, decompresses and converts it, and
  * writes the result to a target. A "probe" inspects a source without writing anything.
  *
- * Both run on an event loop (see decant/loop.h). Call all functions in this header on the
- * thread of that loop; callbacks run there too. Many fills can share a loop. Each has its own
- * buffers and connections, and its memory limit is fixed when it starts.
+ * dc_fill_run() runs one fill and returns when it has ended. The other functions use an event
+ * loop (see decant/loop.h). Call them on the thread of that loop; callbacks run there too. Many
+ * fills can share a loop. Each has its own buffers and connections, and its memory limit is
+ * fixed when it starts.
  */
 #pragma once
 #include <stdbool.h>
@@ -34,7 +35,10 @@ enum dc_target_kind {
     /* A block device, opened exclusively. By default, the space after the image is zeroed. */
     DC_TARGET_DEVICE,
 
-    /* A regular file, which is created or replaced. Holes in the image stay sparse. */
+    /*
+     * A regular file outside /dev, which is created or overwritten in place. Holes in the image
+     * stay sparse.
+     */
     DC_TARGET_FILE,
 
     /* A directory, which receives the files of an archive or of a DC_SOURCE_FILES source. */
@@ -229,6 +233,35 @@ struct dc_fill_spec {
     uint64_t zero_limit;
 };
 
+/* Receives the progress of dc_fill_run(). Returns true to continue, or false to cancel. */
+typedef bool (*dc_fill_callback)(void *arg, const struct dc_fill_progress *progress);
+
+/*
+ * The exported form of dc_fill_run(), for language bindings. The sizes are those of `*spec` and
+ * `spec->source` as the caller knows them (see decant/api.h).
+ */
+DC_API int dc_fill_run_sized(const struct dc_fill_spec *spec, size_t spec_size,
+                             size_t source_size, dc_fill_callback progress, void *arg,
+                             struct dc_err *err);
+
+/*
+ * Runs a fill, and returns when it has ended. Any thread can call this, and several at once.
+ * `spec->group` must be NULL.
+ *
+ * `progress` may be NULL. It is called with `arg` on the calling thread: before the first
+ * write, and then every 100 ms, even if nothing has changed. A last call, whose result is
+ * ignored, has the state DC_FILL_ENDED and the final values. If the fill cannot start, there
+ * are no calls.
+ *
+ * Returns 0 if all data is durable and verified. Otherwise returns -1 with one of the errors of
+ * dc_fill_start() and its done() callback, such as DC_CANCELLED.
+ */
+static inline int dc_fill_run(const struct dc_fill_spec *spec, dc_fill_callback progress,
+                              void *arg, struct dc_err *err)
+{
+    return dc_fill_run_sized(spec, sizeof *spec, sizeof spec->source, progress, arg, err);
+}
+
 /*
  * The callbacks of a fill. They run on the thread of the event loop. Their `progress` and `err`
  * arguments are valid only during the call.
@@ -239,7 +272,8 @@ struct dc_fill_events {
 
     /*
      * Required. Called exactly once, after the target has been closed. If `err->kind` is DC_OK,
-     * all data is durable and verified. The fill is freed when this callback returns.
+     * all data is durable and verified. The fill is freed when this callback returns. Until
+     * then, it ignores dc_fill_cancel() and changes to its limits.
      */
     void (*done)(void *arg, const struct dc_fill_progress *progress, const struct dc_err *err);
 
@@ -263,13 +297,15 @@ DC_API int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *
  * Returns 0 and stores the fill in `*ret`. The library owns the fill, and the pointer is valid
  * until done() returns. On failure, returns -1, sets `*err` and never calls done():
  *
- *    DC_BAD_INPUT    `spec` is invalid
+ *    DC_BAD_INPUT    `spec` is invalid, or two of its source, target and journal are one file
  *    DC_NO_MEMORY    an allocation failed
  *    DC_UNSUPPORTED  the program was built for another minor version of the library
  *
  * Errors of the source and the target are reported to done(). These include DC_BUSY if the
  * target is mounted or in use, and DC_NO_SPACE if it is too small. If the size of the image is
  * known, DC_NO_SPACE is reported before the first write and states the required size.
+ * DC_CHANGED means that a local source is mounted read-write or has another writer, and
+ * DC_PRECONDITION that the target or journal is one of its files, such as a VMDK extent.
  */
 static inline int dc_fill_start(struct dc_loop *loop, const struct dc_fill_spec *spec,
                                 const struct dc_fill_events *events, struct dc_fill **ret,
@@ -304,7 +340,7 @@ DC_API void dc_fill_cancel(struct dc_fill *fill);
  *
  * Two fills share only if their URL, credentials, headers, certificates, rate limit, address
  * lists, checksum, validator, format and `verify` are equal. Fills into a directory, fills from
- * a stream and fills with `keep_tail` never share.
+ * a stream or a local file, and fills with `keep_tail` never share.
  *
  * An error of the source fails all fills that share it. If the downloading fill is cancelled or
  * its target fails, the others restart and one of them downloads. Each fill with a
@@ -348,8 +384,8 @@ DC_API int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spe
  * Starts a probe, which reads enough of a source to report its format and size. `spec`, its
  * strings and `events` are copied. Call this on the thread of `loop`.
  *
- * Returns 0 and stores the probe in `*ret`. The library frees the probe just before it calls
- * done(). On failure, returns -1, sets `*err` as dc_fill_start() does, and never calls done().
+ * Returns 0 and stores the probe in `*ret`. The library frees the probe when done() returns.
+ * On failure, returns -1, sets `*err` as dc_fill_start() does, and never calls done().
  * Errors of the source are reported to done().
  */
 static inline int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -361,7 +397,7 @@ static inline int dc_probe_start(struct dc_loop *loop, const struct dc_source_sp
 
 /*
  * Stops and frees a probe without calling its done() callback. Call this on the thread of the
- * probe's loop, and only before done() has been called.
+ * probe's loop. During done(), it has no effect.
  */
 DC_API void dc_probe_cancel(struct dc_probe *probe);
 

@@ -18,6 +18,8 @@ decant_test(pipeline fill_mirrors
 decant_test(pipeline fill_packed
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/lib/pack.c
         ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_fill)
+decant_test(pipeline fill_guard SOURCES ${pipeline_lib} LINK decant_fill)
+decant_test(pipeline fill_run SOURCES ${pipeline_lib} LINK decant_fill)
 decant_test(pipeline fill_service SOURCES ${pipeline_lib} LINK decant_fill)
 decant_test(pipeline fill_ways SOURCES ${pipeline_lib} LINK decant_fill)
 label_slow(pipeline/fill_ways)

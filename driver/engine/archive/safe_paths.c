@@ -357,8 +357,16 @@ int tree_find_parent(struct tree *t, const char *path, int *ret_dir, const char 
 }
 
 /* Removes any existing entry with this name. Fails for a directory. */
-static int remove_existing(int dir, const char *name, struct dc_err *err)
+static int remove_existing(const struct tree *t, int dir, const char *name, struct dc_err *err)
 {
+    struct stat st = {0};
+
+    if (t->source_ino && fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
+        return 0;
+    if (t->source_ino && st.st_ino == t->source_ino && st.st_dev == t->source_dev)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it would replace the archive itself; move the archive out of the "
+                       "target directory");
     if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
         return 0;
     if (errno == EISDIR)
@@ -373,7 +381,7 @@ static int prepare_new_entry(struct tree *t, const char *path, int *ret_dir,
 {
     if (tree_make_parent(t, path, ret_dir, ret_name, err) != 0)
         return -1;
-    return t->keeps_entries ? 0 : remove_existing(*ret_dir, *ret_name, err);
+    return t->keeps_entries ? 0 : remove_existing(t, *ret_dir, *ret_name, err);
 }
 
 static int fail_to_create(const char *what, struct dc_err *err)
@@ -526,7 +534,7 @@ int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
         return 0;
     if (t->keeps_entries)
         return tree_fail_duplicate(err);
-    if (remove_existing(dir, name, err) != 0)
+    if (remove_existing(t, dir, name, err) != 0)
         return -1;
     if (mkdirat(dir, name, 0700) != 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "create the directory");

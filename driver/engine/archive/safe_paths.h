@@ -33,6 +33,9 @@ struct tree {
     bool cached_dir_is_dirty; /* The cached directory has unflushed changes. */
     uint64_t dirs_made;
     bool keeps_entries; /* Fail with tree_fail_duplicate() instead of replacing an entry. */
+    /* Identifies the archive that is being unpacked, which no entry may replace. Or 0. */
+    dev_t source_dev;
+    ino_t source_ino;
 };
 
 /* Map an errno to an error kind, for a target tree and for a source tree respectively. */

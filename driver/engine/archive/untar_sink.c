@@ -341,6 +341,8 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
         (name && (dir < 0 ? tree_open(name, &s->tree, err)
                           : tree_open_below(dir, name, &s->tree, err)) != 0))
         return -1;
+    s->tree.source_dev = options->source_dev;
+    s->tree.source_ino = options->source_ino;
     if (options->from.stream.at > 0 && (options->log < 0 || !can_log(options)))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the restore cannot be resumed without its log, or with these options");

@@ -136,6 +136,8 @@ struct dc_archive_options {
     int (*choose)(void *arg, struct dc_layer_entry *e, struct dc_err *err);
     void *arg;
     struct dc_archive_overrides overrides;
+    /* The device and inode of a local archive, which no entry may replace. Otherwise 0. */
+    uint64_t source_dev, source_ino;
     /* Replaces unpack_run() for another archive format. May be NULL. */
     int (*unpack)(const struct unpack_input *input, struct tree *t,
                   const struct dc_archive_options *options, struct unpack_counts *counts,

@@ -329,7 +329,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
         return FILL_ABORT;
     if (f->files)
         return fill_prepare_files_start_over(f) ? FILL_START : FILL_FAILED;
-    if (fill_prepare_start_over(f))
+    if (f->guard.err.kind == DC_OK && fill_prepare_start_over(f))
         return FILL_START_OVER;
     sharing_abandon(f);
     if (!table_check_cancel(f->verify.table) || !follower_stop_copy(f))
@@ -400,7 +400,8 @@ static void fill_enter(struct dc_fill *f, enum fill_state next)
 
 /* --- Driving the state machine --- */
 
-static void fill_free(struct dc_fill *f)
+/* Releases everything except the struct itself. */
+static void fill_close(struct dc_fill *f)
 {
     dc_loop_timer_disarm(f->loop, &f->wake);
     dc_loop_timer_disarm(f->loop, &f->tick);
@@ -419,22 +420,25 @@ static void fill_free(struct dc_fill *f)
     dc_target_close(&f->out.target);
     deferred_zeros_close(&f->out.deferred);
     written_close(&f->checkpoint.written);
+    dc_fill_guard_release(&f->guard);
     fill_request_done(&f->request);
-    free(f);
 }
 
 static void fill_free_at(struct dc_fill **f)
 {
     if (*f)
-        fill_free(*f);
+        fill_close(*f);
+    free(*f);
 }
 
-/* Releases all of the fill's resources, and only then calls its `done` callback. */
+/*
+ * Releases the fill's resources, calls done(), and frees the fill. Nothing may use the loop or
+ * the group after that call.
+ */
 static void fill_end(struct dc_fill *f)
 {
-    struct dc_fill_events ev = f->ev;
     struct dc_fill_progress progress;
-    struct dc_err err = f->err, ignored = {0};
+    struct dc_err err = f->guard.err.kind != DC_OK ? f->guard.err : f->err, ignored = {0};
 
     /* Resuming cannot fix a corrupt source. */
     if (err.kind == DC_CORRUPT)
@@ -442,8 +446,9 @@ static void fill_end(struct dc_fill *f)
     fill_directory_explain_no_space(f, &err);
     fill_explain_guess(f, &err);
     read_progress(f, states[f->state].shown, &progress);
-    fill_free(f);
-    ev.done(ev.arg, &progress, &err);
+    fill_close(f);
+    f->ev.done(f->ev.arg, &progress, &err);
+    free(f);
 }
 
 static void fill_step(struct dc_fill *f)
@@ -454,9 +459,14 @@ static void fill_step(struct dc_fill *f)
         fill_enter(f, next);
 }
 
+static bool fill_has_ended(const struct dc_fill *f)
+{
+    return f->state == FILL_DONE || f->state == FILL_FAILED;
+}
+
 static bool fill_is_ending(const struct dc_fill *f)
 {
-    return f->state == FILL_ABORT || f->state == FILL_DONE || f->state == FILL_FAILED;
+    return f->state == FILL_ABORT || fill_has_ended(f);
 }
 
 /*
@@ -478,6 +488,8 @@ static void fill_submit(struct dc_fill *f)
 
 static void fill_run(struct dc_fill *f)
 {
+    if (f->guard.err.kind != DC_OK)
+        f->err = f->guard.err;
     if (f->cancelled && f->err.kind == DC_OK)
         (void)dc_fail(&f->err, DC_CANCELLED, 0, "the fill was cancelled");
     if (f->err.kind != DC_OK && !fill_is_ending(f))
@@ -485,7 +497,7 @@ static void fill_run(struct dc_fill *f)
     fill_step(f);
     fill_submit(f);
     sharing_submit(f);
-    if (f->state == FILL_DONE || f->state == FILL_FAILED)
+    if (fill_has_ended(f))
         fill_end(f);
 }
 
@@ -533,6 +545,7 @@ static void on_tick(struct dc_loop_timer *t)
     struct dc_fill_progress now;
 
     dc_loop_timer_arm(f->loop, t, TICK_MS);
+    dc_fill_guard_renew(&f->guard);
     read_progress(f, states[f->state].shown, &now);
     report_stalled_target(f, &now);
     if (f->ev.progress && !progress_is_same(&now, &f->report)) {
@@ -578,7 +591,9 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
         dc_check_struct_size("dc_fill_events", events_size, sizeof *events, err) != 0 ||
         fill_make(loop, spec, events, &f, err) != 0)
         return -1;
-    enum fill_state next = fill_start(f);
+    if (dc_fill_guard_take(&f->guard, &f->request.spec) != 0)
+        f->err = f->guard.err;
+    const enum fill_state next = f->err.kind == DC_OK ? fill_start(f) : FILL_ABORT;
     if (f->err.kind == DC_BAD_INPUT) {
         *err = f->err;
         return -1;
@@ -590,8 +605,15 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
     return 0;
 }
 
+struct dc_fill_guard *dc_fill_get_guard(struct dc_fill *fill)
+{
+    return &fill->guard;
+}
+
 void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s)
 {
+    if (fill_has_ended(fill))
+        return;
     /* Sources opened later take the limit from the spec. */
     fill->request.spec.source.bytes_per_s = bytes_per_s;
     if (fill->files)
@@ -602,12 +624,16 @@ void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s)
 
 void dc_fill_allow_connections(struct dc_fill *fill, unsigned connections)
 {
+    if (fill_has_ended(fill))
+        return;
     fill->request.spec.connections = connections;
     fill->source.parallel_ranges.max_connections = dc_connection_limit(connections);
 }
 
 void dc_fill_cancel(struct dc_fill *fill)
 {
+    if (fill_has_ended(fill))
+        return;
     fill->cancelled = true;
     fill_wake(fill);
 }

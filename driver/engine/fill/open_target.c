@@ -41,7 +41,7 @@ static int open_here_or_by_parent(struct dc_fill *f, bool keep)
 
     return dc_broker()
                ? dc_broker()->open_target(spec->target_path, keep, &f->out.target, &f->err)
-               : dc_target_open(spec, keep, &f->out.target, &f->err);
+               : dc_fill_guard_open_target(&f->guard, keep, &f->out.target, &f->err);
 }
 
 static int open_target(struct dc_fill *f, bool keep)
@@ -118,6 +118,10 @@ static int open_sink(struct dc_fill *f)
     options.slot_bytes = f->out.options.slot_bytes;
     options.max_bytes = f->request.spec.max_bytes;
     options.room_bytes = f->request.spec.volume_bytes;
+    if (S_ISREG(f->guard.source.st_mode)) {
+        options.source_dev = f->guard.source.st_dev;
+        options.source_ino = f->guard.source.st_ino;
+    }
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
     options.checker = table_check_get_checker(f->verify.table);
@@ -165,6 +169,10 @@ static int open_with_journal(struct dc_fill *f)
 
 int fill_target_open(struct dc_fill *f)
 {
+    if (f->guard.err.kind != DC_OK) {
+        f->err = f->guard.err;
+        return -1;
+    }
     if (open_with_journal(f) != 0)
         return -1;
     return f->request.spec.target == DC_TARGET_DIRECTORY ? fill_directory_open(f)

@@ -101,7 +101,8 @@ struct dc_probe {
     struct dc_loop_timer kick;
     struct pipeline pipe;
     struct dc_source_info info;
-    bool has_head; /* `info` is complete. */
+    bool has_head;  /* `info` is complete. */
+    bool has_ended; /* done() is running. */
     struct probe_tables tables;
     struct dc_files_probe *files; /* Used instead of `pipe` for a directory tree. */
     struct dc_source_copy spec;
@@ -112,24 +113,27 @@ struct dc_probe {
     struct dc_err err;
 };
 
-static void probe_free(struct dc_probe *p)
+static void probe_close(struct dc_probe *p)
 {
     dc_loop_timer_disarm(p->loop, &p->kick);
     dc_files_probe_close(p->files);
     probe_tables_done(&p->tables);
     pipeline_close(&p->pipe);
     dc_source_copy_done(&p->spec);
+}
+
+static void probe_free(struct dc_probe *p)
+{
+    probe_close(p);
     free(p);
 }
 
 static void probe_end(struct dc_probe *p)
 {
-    struct dc_probe_events ev = p->ev;
-    struct dc_source_info info = p->info;
-    struct dc_err err = p->err;
-
-    probe_free(p);
-    ev.done(ev.arg, &info, &err);
+    probe_close(p);
+    p->has_ended = true;
+    p->ev.done(p->ev.arg, &p->info, &p->err);
+    free(p);
 }
 
 /* Advances the probe. Returns false if it must wait for more data. */
@@ -305,5 +309,6 @@ int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec
 
 void dc_probe_cancel(struct dc_probe *probe)
 {
-    probe_free(probe);
+    if (!probe->has_ended)
+        probe_free(probe);
 }

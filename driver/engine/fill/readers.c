@@ -60,6 +60,11 @@ static bool allow_any_allocation(struct dc_memory_account *account, uint64_t byt
     return true;
 }
 
+static void check_source_file(void *guard, int fd, const char *path)
+{
+    dc_fill_guard_check_input(guard, fd, path);
+}
+
 /*
  * Configures parallel range requests. Their reorder buffer gets up to half of the memory, if
  * decoders and tables leave that much. With `fast_unpack`, it may also use the allowance for
@@ -150,6 +155,8 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
 
     f->source.buffers.account = f->source.tables.account = f->source.options.memory =
         f->request.spec.source.memory;
+    f->source.options.on_file = check_source_file;
+    f->source.options.file_arg = &f->guard;
     if (dc_memory_grow(&f->source.buffers,
                        (f->out.options.slots + PIPELINE_BLOCKS) * f->out.options.slot_bytes,
                        err) != 0)

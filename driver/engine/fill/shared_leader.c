@@ -50,12 +50,14 @@ void dc_fill_group_free(struct dc_fill_group *group)
 
 /* --- Joining and leaving --- */
 
+/* A local source is never shared, since each fill must compare its files with its target. */
 static bool can_share(const struct dc_fill *f)
 {
     const struct dc_fill_spec *spec = &f->request.spec;
 
     return spec->group && !f->sharing.alone && spec->target != DC_TARGET_DIRECTORY &&
-           !spec->keep_tail && !dc_source_has_trait(&spec->source, DC_TRAIT_PIPE);
+           !spec->keep_tail &&
+           !dc_source_has_trait(&spec->source, DC_TRAIT_PIPE | DC_TRAIT_PATH);
 }
 
 /*

@@ -9,6 +9,7 @@
  *   backup_record.c: follows a backup's record of what it contains
  *   pipeline.c: the stages of one reader
  *   fill_spec.c: validates the spec
+ *   path_conflicts.c, source_hold.c, guard.c: protect a local source
  *   readers.c: the memory budget, opening and closing readers
  *   chain_resume.c: the block at which a backup chain resumes
  *   checkpoint.c: saves the journal and resumes from it
@@ -21,6 +22,7 @@
  *   prepare.c, transfer.c, shared_follower.c: the state handlers of steps.h
  *   start_over.c: decides which failures lead to another attempt
  *   fill.c: the state machine, progress reports and event loop callbacks
+ *   run.c: runs a fill on a loop of its own
  */
 #pragma once
 #include <stdbool.h>
@@ -31,6 +33,7 @@
 #include "fill/chain_resume.h"
 #include "fill/deferred_zeros.h"
 #include "fill/fill_spec.h"
+#include "fill/guard.h"
 #include "fill/journal.h"
 #include "fill/readers.h"
 #include "fill/table_check.h"
@@ -257,6 +260,7 @@ struct dc_fill {
     unsigned stalled_ticks;
 
     struct fill_request request;
+    struct dc_fill_guard guard;
     struct fill_source source;
     struct read_ranges ranges;
     struct image_fill tables;

@@ -8,6 +8,9 @@
 /* One block device can have several device nodes. */
 bool dc_is_same_file_or_device(const struct stat *a, const struct stat *b);
 
+/* Returns whether `device` is a loop device that `file` backs, or a partition of one. */
+bool dc_is_loop_device_of(const struct stat *device, const struct stat *file);
+
 /*
  * Returns true, and a name such as "loop0", if `file` backs a loop device. Skips devices for
  * which the optional `is_harmless` returns true.

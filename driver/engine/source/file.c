@@ -278,6 +278,8 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, classify_open_error(errno), errno, "open %s", spec->url);
     if (fstat(fd, &st) != 0)
         return dc_fail(err, DC_REMOTE, errno, "stat %s", spec->url);
+    if (options->on_file)
+        options->on_file(options->file_arg, fd, spec->url);
     if (get_file_size(fd, &st, spec->url, &info.served_bytes, err) != 0)
         return -1;
     build_file_validator(&st, spec->kind, info.served_bytes, options->validator,

@@ -186,6 +186,12 @@ struct dc_source_options {
     uint64_t unpack_bytes, history_bytes;
     struct dc_memory_account *memory; /* Account charged for the source's decoders. */
     /*
+     * Optional. Called for each local file that the source opens. A source of several files
+     * opens all of them once before it delivers data.
+     */
+    void (*on_file)(void *file_arg, int fd, const char *path);
+    void *file_arg;
+    /*
      * For registry blobs: supplies credentials and renews them after a 401. Must outlive the
      * source.
      */

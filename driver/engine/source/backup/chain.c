@@ -155,6 +155,25 @@ static enum dc_pull hash_rest_of_index(struct source_chain *s, struct dc_err *er
     return got;
 }
 
+/* Opens each object of a local chain for `on_file`. A missing one fails when it is needed. */
+static int announce_objects(const struct source_chain *s, struct dc_err *err)
+{
+    const struct chain_access *a = &s->access;
+
+    if (!a->options.on_file || !dc_source_has_trait(a->spec, DC_TRAIT_PATH))
+        return 0;
+    for (unsigned i = 0; i < s->index.n_objects; i++) {
+        struct dc_source *object;
+        struct dc_err why = {0};
+
+        if (chain_open_object(a, i, a->options, a->waker, &object, &why) == 0)
+            dc_stage_close(&object->st);
+        else if (why.kind == DC_NO_MEMORY)
+            return dc_fail(err, DC_NO_MEMORY, 0, "objects of the chain");
+    }
+    return 0;
+}
+
 static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
 {
     enum dc_pull got = read_text(s, s->index_source, err);
@@ -164,7 +183,8 @@ static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
         got = hash_rest_of_index(s, err);
     if (got != DC_PULL_END)
         return got;
-    if (dc_sha256_finish_and_reset(s->index_digest, sha256, err) != 0)
+    if (announce_objects(s, err) != 0 ||
+        dc_sha256_finish_and_reset(s->index_digest, sha256, err) != 0)
         return DC_PULL_FAIL;
     dc_sha256_to_hex(sha256, s->src.index_sha256);
     for (size_t i = 0; s->parser.ended && i < s->index.n_blocks; i++)

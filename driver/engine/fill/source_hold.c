@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * copy/source_hold.c - detects and excludes the writers of a local disk.
+ * fill/source_hold.c - detects and excludes the writers of a local disk.
  *
  * File systems, LVM, RAID and swap claim a device as O_EXCL does. QEMU uses byte locks instead,
  * and loop devices use neither.
  */
-#include "copy/source_hold.h"
+#include "fill/source_hold.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -81,7 +81,7 @@ static enum mount_state get_mount_state(dev_t device)
  * each that it denies to others. Writing is 1. See block/file-posix.c in its source.
  */
 enum { QEMU_WRITES = 101, QEMU_DENIES_WRITES = 201 };
-/* Shows other commands that a device's exclusive holder only reads. */
+/* Shows other readers that a device's exclusive holder only reads. */
 #define READER_BYTE (INT64_MAX / 4)
 
 static void lock_byte(int fd, off_t at)
@@ -176,9 +176,9 @@ static bool find_whole_disk(dev_t partition, char ret[PATH_MAX])
     return above && find_node(above, ret);
 }
 
-static void keep_open(struct copy_source_hold *h, int *fd)
+static void keep_open(struct dc_source_hold *h, int *fd)
 {
-    if (h->n_fds < COPY_HOLD_FDS_MAX)
+    if (h->n_fds < DC_SOURCE_HOLD_FDS_MAX)
         h->fds[h->n_fds++] = dc_steal_fd(fd);
 }
 
@@ -192,7 +192,7 @@ static bool is_held_by_reader(const char *path)
 enum claim { CLAIM_OURS, CLAIM_READERS, CLAIM_UNKNOWN };
 
 /* Claims a device, or finds out who has. One that the user may not open counts as ours. */
-static enum claim claim_device(struct copy_source_hold *h, const char *path)
+static enum claim claim_device(struct dc_source_hold *h, const char *path)
 {
     dc_autoclose int fd = open_to_read(path, O_EXCL);
     struct stat st;
@@ -219,7 +219,7 @@ static int fail_held(const char *path, struct dc_err *err)
 }
 
 /* `fd` is the open device. A claim on one partition also prevents a claim on its disk. */
-static int hold_device(struct copy_source_hold *h, int fd, dev_t device, struct dc_err *err)
+static int hold_device(struct dc_source_hold *h, int fd, dev_t device, struct dc_err *err)
 {
     DC_AUTO(globfree) glob_t partitions = find_partition_files(device, "*/");
     char node[PATH_MAX];
@@ -253,13 +253,13 @@ static int hold_device(struct copy_source_hold *h, int fd, dev_t device, struct 
 /* Other readers, and programs such as udev, hold a device for a moment. */
 enum { TRIES = 5, RETRY_MS = 50, RENEW_MS = 500 };
 
-static void close_all(struct copy_source_hold *h)
+static void close_all(struct dc_source_hold *h)
 {
     while (h->n_fds > 0)
         dc_close_at(&h->fds[--h->n_fds]);
 }
 
-static int hold_once(struct copy_source_hold *h, struct dc_err *err)
+static int hold_once(struct dc_source_hold *h, struct dc_err *err)
 {
     dc_autoclose int fd = open_to_read(h->path, 0);
     struct stat st;
@@ -275,7 +275,7 @@ static int hold_once(struct copy_source_hold *h, struct dc_err *err)
     return 0;
 }
 
-static int hold_with_retries(struct copy_source_hold *h, struct dc_err *err)
+static int hold_with_retries(struct dc_source_hold *h, struct dc_err *err)
 {
     h->checked_ms = dc_clock_ms();
     for (int tries = 1; tries < TRIES; tries++) {
@@ -287,7 +287,7 @@ static int hold_with_retries(struct copy_source_hold *h, struct dc_err *err)
     return hold_once(h, err);
 }
 
-int copy_source_hold_take(struct copy_source_hold *h, const char *path, struct dc_err *err)
+int dc_source_hold_take(struct dc_source_hold *h, const char *path, struct dc_err *err)
 {
     struct stat st;
 
@@ -302,13 +302,13 @@ int copy_source_hold_take(struct copy_source_hold *h, const char *path, struct d
     return is_disk ? hold_with_retries(h, err) : 0;
 }
 
-int copy_source_hold_renew(struct copy_source_hold *h, struct dc_err *err)
+int dc_source_hold_renew(struct dc_source_hold *h, struct dc_err *err)
 {
     return h->is_shared && dc_clock_ms() - h->checked_ms >= RENEW_MS ? hold_with_retries(h, err)
                                                                      : 0;
 }
 
-void copy_source_hold_release(struct copy_source_hold *h)
+void dc_source_hold_release(struct dc_source_hold *h)
 {
     close_all(h);
     free(dc_steal(h->path));
