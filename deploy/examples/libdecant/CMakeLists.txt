@@ -3,7 +3,7 @@
 cmake_minimum_required(VERSION 3.16)
 project(libdecant_examples LANGUAGES C)
 
-find_package(decant 0.2 REQUIRED)
+find_package(decant 0.7 REQUIRED)
 find_package(Threads REQUIRED)
 
 add_executable(fill fill.c)

@@ -1,0 +1,3 @@
+module decant.dev/examples/fill
+
+go 1.27
