@@ -6,6 +6,6 @@
 /*
  * Returns whether a program built for version `built_for` can run with library version
  * `at_hand`. Both are encoded by DC_VERSION_OF(). The major and minor versions must be equal:
- * see "Compatibility" in deploy/docs/tasks/embedding.md.
+ * see "Compatibility" in deploy/docs/reference/libdecant.md.
  */
 bool dc_version_is_compatible(unsigned built_for, unsigned at_hand);

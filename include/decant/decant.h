@@ -3,7 +3,7 @@
  * decant/decant.h - initialisation, shutdown and version of libdecant.
  *
  * See decant/fill.h to populate a volume directly, and decant/agent.h to run the node agent.
- * deploy/docs/tasks/embedding.md describes the compatibility guarantees.
+ * deploy/docs/reference/libdecant.md describes the compatibility guarantees.
  */
 #pragma once
 #include "decant/api.h"
