@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "base/system/file_system.h"
+#include "base/system/required_memory.h"
 #include "chain/names.h"
 #include "copy/inherit_access.h"
 #include "decant/cleanup.h"
@@ -22,12 +23,10 @@
 /* Detects before the download what would make the rename fail. */
 static int check_replaceable(const char *path, int fd, struct dc_err *err)
 {
-    dc_autofree char *copy = strdup(path);
+    dc_autofree char *copy = dc_xstrdup(path);
     struct statx file = {0};
     struct stat parent;
 
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     const char *directory = dirname(copy);
     const bool is_known = statx(fd, "", AT_EMPTY_PATH, STATX_UID, &file) == 0;
     if (file.stx_attributes & STATX_ATTR_MOUNT_ROOT)
@@ -140,13 +139,15 @@ static bool has_journal(const struct copy_replacement *r)
 static int check_unrelated(const struct copy_replacement *r, const char *part,
                            const struct copy_source *source, struct dc_err *err)
 {
-    if (!part)
-        return dc_fail(err, DC_NO_MEMORY, 0, "target");
-    if (copy_is_source(source, part))
+    const struct dc_fill_spec paths = {
+        .target = DC_TARGET_FILE, .target_path = part, .journal_path = r->journal};
+    const enum dc_path_conflict conflict = dc_find_path_conflict(&paths, &source->file);
+
+    if (conflict == DC_CONFLICT_TARGET_IS_SOURCE)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "SOURCE is %s, the temporary file of this copy; choose another TARGET",
                        part);
-    if (r->journal && copy_is_same_file(r->journal, part))
+    if (conflict == DC_CONFLICT_JOURNAL_IS_TARGET)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "--journal %s is the temporary file of this copy; choose another name",
                        r->journal);
@@ -157,7 +158,7 @@ int copy_replacement_open(struct copy_replacement *r, const char *path,
                           const struct copy_source *source, const char *journal,
                           struct dc_err *err)
 {
-    dc_autofree char *leftover = dc_part_file_find(path);
+    dc_autofree char *leftover = dc_xcheck(dc_part_file_find(path));
 
     r->journal = journal;
     r->has_same_access = true;
