@@ -20,7 +20,7 @@
     X(DISK, "BackupOfDisk")                    \
     X(FILES, "BackupOfFiles")                  \
     X(UNREADABLE, "UnreadableFile")            \
-    X(NO_SANDBOX, "NoSandbox")                 \
+    X(NEEDS_WORKER, "NeedsWorkerPod")          \
     X(READER_UNREACHABLE, "ReaderUnreachable") \
     X(READER_DENIED, "ReaderDenied")
 

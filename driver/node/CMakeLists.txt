@@ -9,8 +9,8 @@ decant_library(node
         fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
         jobs/call_slots.c jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
         reader/lost_found.c reader/reader.c
-        service/connections.c service/fills.c service/handovers.c service/probe.c service/status.c
-        service/watch.c
+        service/connections.c service/fills.c service/handovers.c service/info.c service/probe.c
+        service/status.c service/watch.c
         state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
         tasks/checksum_file.c tasks/tasks.c
         upload/service.c upload/upload.c

@@ -155,6 +155,7 @@ static int apply_config(struct dc_agent *agent, const struct dc_agent_config *co
     dc_clone_sources_init(&agent->clone_sources);
     dc_monitor_init(&agent->served_exports.monitor);
     agent->kubelet_dir = config->kubelet_dir ? config->kubelet_dir : "/var/lib/kubelet";
+    agent->node_name = config->node_name;
     agent->state_dir = config->state_dir;
     agent->stop_ms = config->stop_ms ? config->stop_ms : STOP_MS;
     if (config->fills_max > DC_TABLE_RUNNING_MAX)

@@ -35,7 +35,7 @@ struct dc_driver_cache {
 };
 
 struct dc_agent {
-    const char *kubelet_dir, *state_dir;
+    const char *node_name, *kubelet_dir, *state_dir;
     /*
      * Path of a worker pod's volume, which kubelet has attached. NULL if the agent attaches
      * volumes through CSI drivers.

@@ -58,8 +58,8 @@ struct settings {
 
 static const struct dc_opt options[] = {
     OPTION(agent.node_name, STRING, "node-name", "NAME",
-           "Name of this node in Kubernetes, used in the log. Default: none, which only "
-           "--reader accepts."),
+           "Name of this node in Kubernetes. The controller sends the agent only the work "
+           "for this node. Default: none, which only --reader accepts."),
     OPTION(agent.endpoint, STRING, "listen", "ADDR:PORT",
            "Address on which decant-controller reaches this agent.", .required = true),
     OPTION(agent.tls_dir, STRING, "tls-dir", "DIR",

@@ -206,12 +206,6 @@ static int convert_source(const Decant__V1alpha1__Source *msg, bool archive,
     return convert_http_source(msg->http, ret, ret_headers, err);
 }
 
-static bool is_files_type(Decant__V1alpha1__ContentType type)
-{
-    return type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES ||
-           type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES_WITH_IMAGE_MODES;
-}
-
 bool dc_request_is_archive(Decant__V1alpha1__ContentType type)
 {
     return type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE ||
@@ -334,7 +328,7 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
     bool archive = dc_request_is_archive(type);
     bool is_exact = type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK ||
                     type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
-    bool is_files = is_files_type(type);
+    bool is_files = type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
 
     if (!archive && !is_exact && !is_files && !is_exact_copy(msg, type) &&
         type != DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT)
@@ -500,7 +494,7 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "an archive can only be unpacked into a file system, but the volume is "
                        "a block device; use a PVC with volumeMode Filesystem");
-    if (is_files_type(req->content_type) && req->volume &&
+    if (req->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "files can only be copied into a file system, but the volume is a block "

@@ -63,8 +63,9 @@ static int refuse_job(const struct sandbox_job *job, unsigned missing, struct dc
                       "the agent cannot sandbox untrusted data (missing: %s), so this needs a "
                       "worker pod from the PodTemplate decant-worker",
                       parts);
-    return missing & DC_SANDBOX_ESSENTIAL_PARTS ? dc_err_set_problem(err, DC_PROBLEM_NO_SANDBOX)
-                                                : -1;
+    return missing & DC_SANDBOX_ESSENTIAL_PARTS
+               ? dc_err_set_problem(err, DC_PROBLEM_NEEDS_WORKER)
+               : -1;
 }
 
 int sandbox_check_missing_features(const struct sandbox_job *job, unsigned missing,
@@ -97,7 +98,7 @@ int sandbox_check_in_process_fallback(const struct sandbox_job *job, struct dc_e
 void sandbox_explain_failed_start(const struct sandbox_job *job, struct dc_err *err)
 {
     if (job->required != DC_SANDBOX_ESSENTIAL_PARTS || err->kind != DC_INTERNAL ||
-        dc_err_problem(err) == DC_PROBLEM_NO_SANDBOX)
+        dc_err_problem(err) == DC_PROBLEM_NEEDS_WORKER)
         return;
     dc_log_err(DC_LOG_WARN, "confine", "the sandboxed process did not start", err, NULL);
     dc_err_clear(err);

@@ -248,7 +248,7 @@ int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_mis
 
     sandbox_set_missing(*ret_missing);
     if (options->mode != DC_SANDBOXING_ESSENTIAL ||
-        dc_err_problem(err) != DC_PROBLEM_NO_SANDBOX)
+        dc_err_problem(err) != DC_PROBLEM_NEEDS_WORKER)
         return rc;
     dc_log_err(DC_LOG_WARN, "confine", "the agent leaves its jobs to worker pods", err, NULL);
     dc_err_clear(err);

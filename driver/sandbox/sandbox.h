@@ -60,7 +60,7 @@ enum dc_sandbox_part {
         DC_SANDBOX_PARTS_N
 };
 
-/* A job that requires these and lacks one fails with DC_PROBLEM_NO_SANDBOX. */
+/* A job that requires these and lacks one fails with DC_PROBLEM_NEEDS_WORKER. */
 #define DC_SANDBOX_ESSENTIAL_PARTS (1u << DC_SANDBOX_PROCESS | 1u << DC_SANDBOX_SECCOMP)
 
 /*

@@ -29,7 +29,7 @@ struct dc_agent;
  * volume. A CSI node plugin leaves them unset.
  */
 struct dc_agent_config {
-    /* Required. The name of this node in Kubernetes, used in log messages. */
+    /* Required. The node's name in Kubernetes. The agent gets only the work for this node. */
     const char *node_name;
 
     /*

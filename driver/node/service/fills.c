@@ -512,6 +512,7 @@ static int on_bucket_call(void *service, struct dc_rpc_call *call, const Protobu
 const struct dc_rpc_method *dc_node_methods(void)
 {
     static const struct dc_rpc_method methods[] = {
+        {.name = "GetInfo", .unary = dc_node_get_info, .quick = true},
         {.name = "StartFill", .unary = on_start_fill},
         {.name = "StartExport", .unary = on_start_export},
         {.name = "WatchFills", .stream = dc_node_watch_all},

@@ -4,10 +4,12 @@
 #include "node/agent.h"
 
 /*
- * Returns the method table. The handlers below are in watch.c, connections.c, probe.c,
- * handovers.c and service.c.
+ * Returns the method table. The handlers below are in info.c, watch.c, connections.c,
+ * probe.c, handovers.c and backup/service.c.
  */
 const struct dc_rpc_method *dc_node_methods(void);
+int dc_node_get_info(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                     ProtobufCMessage *reply, struct dc_err *err);
 int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                       struct dc_err *err);
 int dc_node_watch_connections(void *service, struct dc_rpc_call *call,

@@ -463,9 +463,6 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     req.upload_begun = s->observed.temporary_pvc.upload_in_progress;
     req.source = &source.source;
     req.content_type = source.content;
-    /* The cache would keep an older agent's world-readable files beyond the upgrade. */
-    if (s->observed.cache.is_cache_pvc && dc_import_keeps_image_modes(spec))
-        req.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES_WITH_IMAGE_MODES;
     /* A user who can make the reader send device nodes could also create them as root. */
     req.device_nodes =
         source.device_nodes || dc_reader_observe(run->view, s->temporary_pvc).is_root;

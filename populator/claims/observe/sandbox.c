@@ -13,8 +13,8 @@ bool dc_must_avoid_agents(struct dc_view *view, struct dc_entry *e,
     const struct dc_node_requirements any = {
         .driver = "", .placement = s->placement, .bundle = bundle, .after = ""};
 
-    e->avoids_agents |= e->probe.cause.problem == DC_PROBLEM_NO_SANDBOX ||
-                        e->fill.cause.problem == DC_PROBLEM_NO_SANDBOX;
+    e->avoids_agents |= e->probe.cause.problem == DC_PROBLEM_NEEDS_WORKER ||
+                        e->fill.cause.problem == DC_PROBLEM_NEEDS_WORKER;
     if (!e->avoids_agents && json_object_size(dc_caches_unsandboxed_nodes(view->caches)) == 0)
         return false;
     return dc_worker_template(view) &&

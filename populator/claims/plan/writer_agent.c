@@ -65,13 +65,13 @@ static bool is_secret_missing(const struct dc_observed *o)
 
 static bool has_fill_lacked_sandbox(const struct dc_observed *o)
 {
-    return o->fill.state == DC_FILL_FAILED && o->fill.cause.problem == DC_PROBLEM_NO_SANDBOX;
+    return o->fill.state == DC_FILL_FAILED && o->fill.cause.problem == DC_PROBLEM_NEEDS_WORKER;
 }
 
 void plan_explain_missing_sandbox(const struct dc_observed *o, struct dc_action *a)
 {
     const bool was_refused =
-        has_fill_lacked_sandbox(o) || o->probe.cause.problem == DC_PROBLEM_NO_SANDBOX;
+        has_fill_lacked_sandbox(o) || o->probe.cause.problem == DC_PROBLEM_NEEDS_WORKER;
 
     if (o->class.lacks_sandbox && a->kind == DC_ACT_CREATE_TEMPORARY_PVC &&
         dc_writer_is_pod(a->route.writer))

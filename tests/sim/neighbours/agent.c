@@ -105,7 +105,7 @@ static int check_sandbox(const json_t *pod, struct dc_err *err)
 {
     if (!world.lacks_sandbox || dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID))
         return 0;
-    return dc_with_problem(err, NO_SANDBOX,
+    return dc_with_problem(err, NEEDS_WORKER,
                            dc_fail(err, DC_INTERNAL, 0, "the agent has no seccomp"));
 }
 

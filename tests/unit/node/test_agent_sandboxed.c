@@ -320,7 +320,7 @@ TEST(refuses_to_parse_while_the_sandbox_is_broken)
     assert_int_equal(symlink("/bin/false", program), 0);
     w.r.http.url = (char[]){"s3+http://127.0.0.1:1/bucket/key"};
     assert_null(call_agent(&w.f, "LoadObject", &load.base, &err));
-    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_NO_SANDBOX);
+    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_NEEDS_WORKER);
 
     assert_true(unlink(program) == 0 && symlink(DECANT, program) == 0);
     expect_missing_sandbox(&w.f, "");

@@ -22,7 +22,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
                                          .at_ms = AT_MS};
 }
 
-#define NO_SANDBOX(what) o->what.cause.problem = DC_PROBLEM_NO_SANDBOX
+#define NO_SANDBOX(what) o->what.cause.problem = DC_PROBLEM_NEEDS_WORKER
 
 static void refuse_probe(struct dc_observed *o)
 {
@@ -30,7 +30,7 @@ static void refuse_probe(struct dc_observed *o)
                                      .reason = "InternalError",
                                      .message = "no seccomp",
                                      .node = "node-1",
-                                     .cause.problem = DC_PROBLEM_NO_SANDBOX,
+                                     .cause.problem = DC_PROBLEM_NEEDS_WORKER,
                                      .retryable = true,
                                      .tries = 1,
                                      .at_ms = AT_MS};

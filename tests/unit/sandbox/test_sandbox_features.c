@@ -40,7 +40,7 @@ TEST(agent_parses_nothing_without_seccomp)
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
     const struct dc_err err =
         expect_refusal(agent.mode, &of_file, DC_INTERNAL, "missing: seccomp");
-    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_NO_SANDBOX);
+    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_NEEDS_WORKER);
     assert_int_equal(dc_sandbox_find_refusal(&agent), 1u << DC_SANDBOX_SECCOMP);
     assert_int_equal(dc_sandbox_find_refusal(&worker), 0);
     assert_int_equal(unsetenv(FAULT_NO_SECCOMP), 0);

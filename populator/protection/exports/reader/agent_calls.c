@@ -128,7 +128,7 @@ static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__F
     if (dc_ex_handle_reader_failure(v, &err, m))
         return;
     m->refused = m->refused || error->refused_by[0];
-    if (dc_err_problem(&err) == DC_PROBLEM_NO_SANDBOX) {
+    if (dc_err_problem(&err) == DC_PROBLEM_NEEDS_WORKER) {
         m->lacks_sandbox = true;
         reason = "DirectModeFailed";
     }

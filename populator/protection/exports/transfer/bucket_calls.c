@@ -218,7 +218,7 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
     if (answer->reply)
         return answer->reply;
     bucket->agent++;
-    if (dc_err_problem(err) == DC_PROBLEM_NO_SANDBOX && !bucket->has_called_pod &&
+    if (dc_err_problem(err) == DC_PROBLEM_NEEDS_WORKER && !bucket->has_called_pod &&
         dc_worker_template(v)) {
         bucket->pod_until_s = dc_ex_now(v) + POD_S;
         return NULL;
