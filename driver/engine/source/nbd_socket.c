@@ -122,7 +122,6 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
     struct addrinfo *list = NULL;
-    const char *rule = NULL;
     const bool is_service =
         c->service[0] && getaddrinfo(c->service, c->url.port, &hints, &list) == 0;
     int rc = is_service ? 0 : getaddrinfo(c->url.host, c->url.port, &hints, &list), fd = -1;
@@ -131,13 +130,9 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
         return dc_fail(err, DC_REMOTE, rc == EAI_SYSTEM ? errno : 0, "resolve %s: %s",
                        c->url.host, gai_strerror(rc));
     for (const struct addrinfo *a = list; a && fd < 0; a = a->ai_next) {
-        char text[DC_ADDRESS_TEXT];
-
         dc_err_clear(err);
-        if (!dc_addresses_allow(c->policy, a->ai_addr, &rule))
-            (void)dc_fail(err, DC_DENIED, 0, "%s has the address %s, which is denied by %s",
-                          c->url.host, dc_address_text(a->ai_addr, text), rule);
-        else if (dc_addresses_check_policies(c->policy, a->ai_addr, err) == 0)
+        if (dc_addresses_check(c->policy, c->url.host, a->ai_addr, err) == 0 &&
+            dc_addresses_check_policies(c->policy, a->ai_addr, err) == 0)
             fd = connect_to(c, a->ai_addr, a->ai_addrlen, err);
     }
     freeaddrinfo(list);

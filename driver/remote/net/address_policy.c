@@ -98,7 +98,14 @@ bool dc_is_gateway_address(int family, const uint8_t *address)
 
 /* --- CIDR blocks --- */
 
+enum section { SECTION_OWN, SECTION_CLUSTER, SECTION_BUILT_IN, SECTIONS };
+
+static const char *const headings[SECTIONS] = {[SECTION_OWN] = DC_ADDRESSES_OWN,
+                                               [SECTION_CLUSTER] = DC_ADDRESSES_CLUSTER,
+                                               [SECTION_BUILT_IN] = DC_ADDRESSES_BUILT_IN};
+
 struct address_block {
+    enum section section;
     /* If set, this function matches addresses instead of `cidr`. */
     bool (*matches)(int family, const uint8_t *address);
     struct dc_cidr cidr;
@@ -125,30 +132,45 @@ static bool parse_block(const char *text, struct address_block *ret)
            dc_cidr_parse(text, &ret->cidr);
 }
 
+/* Returns SECTIONS if the entry is not a heading. */
+static enum section parse_heading(const char *text)
+{
+    enum section s = SECTION_OWN;
+
+    while (s < SECTIONS && strcmp(text, headings[s]) != 0)
+        s++;
+    return s;
+}
+
 static int parse_list(const char *const *list, const char *name, struct address_block **ret,
                       size_t *ret_n, struct dc_err *err)
 {
-    size_t n = 0;
+    enum section section = SECTION_OWN;
+    size_t n = 0, n_in_section[SECTIONS] = {0};
 
-    while (list && n <= DC_ADDRESSES_MAX && list[n])
+    while (list && list[n])
         n++;
-    if (n > DC_ADDRESSES_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the list of addresses to %s has more than %d "
-                       "entries",
-                       name, DC_ADDRESSES_MAX);
     if (n == 0)
         return 0;
     dc_autofree struct address_block *blocks = calloc(n, sizeof *blocks);
     if (!blocks)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
     for (size_t i = 0; i < n; i++) {
-        if (!parse_block(list[i], &blocks[i]))
+        const enum section next = parse_heading(list[i]);
+
+        if (next != SECTIONS)
+            section = next; /* The block of a heading stays empty. */
+        else if (++n_in_section[section] > DC_ADDRESSES_MAX)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "the list of addresses to %s has more than %d entries", name,
+                           DC_ADDRESSES_MAX);
+        else if (!parse_block(list[i], &blocks[i]))
             return dc_fail(
                 err, DC_BAD_INPUT, 0,
                 "\"%.80s\" in the list of addresses to %s is neither an address nor a CIDR "
                 "block; expected for example 10.0.0.0/8, 192.0.2.1 or fd00::/8",
                 list[i], name);
+        blocks[i].section = section;
     }
     *ret = dc_steal(blocks);
     *ret_n = n;
@@ -222,22 +244,20 @@ static bool is_in_block(const struct dc_cidr *a, const struct address_block *b)
     return b->matches ? b->matches(a->family, a->bytes) : dc_cidr_contains(&b->cidr, a);
 }
 
-static const struct address_block *find_block(const struct address_block *blocks, size_t n,
-                                              const struct dc_cidr *a)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (is_in_block(a, &blocks[i]))
-            return &blocks[i];
-    }
-    return NULL;
-}
-
 static const struct address_block *find_refusing_block(const struct dc_addresses *p,
                                                        const struct dc_cidr *a)
 {
-    const struct address_block *by = find_block(p->deny, p->n_deny, a);
+    bool is_lifted[SECTIONS] = {false};
 
-    return by && !find_block(p->allow, p->n_allow, a) ? by : NULL;
+    for (size_t i = 0; i < p->n_allow; i++) {
+        if (is_in_block(a, &p->allow[i]))
+            is_lifted[p->allow[i].section] = is_lifted[SECTION_BUILT_IN] = true;
+    }
+    for (size_t i = 0; i < p->n_deny; i++) {
+        if (!is_lifted[p->deny[i].section] && is_in_block(a, &p->deny[i]))
+            return &p->deny[i];
+    }
+    return NULL;
 }
 
 /*
@@ -266,7 +286,7 @@ static bool are_blocks_equal(const struct address_block *a, size_t n_a,
                              const struct address_block *b, size_t n_b)
 {
     for (size_t i = 0; n_a == n_b && i < n_a; i++) {
-        if (strcmp(a[i].text, b[i].text) != 0)
+        if (a[i].section != b[i].section || strcmp(a[i].text, b[i].text) != 0)
             return false;
     }
     return n_a == n_b;
@@ -281,24 +301,61 @@ bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *
            (!a->question || !b->question || strcmp(a->question->ns, b->question->ns) == 0);
 }
 
+/* Returns the deny entry that refuses the address, or NULL if it is allowed. */
+static const struct address_block *find_refusal(const struct dc_addresses *a,
+                                                const struct sockaddr *to)
+{
+    static const struct address_block not_ip = {.text = "neither IPv4 nor IPv6"};
+    struct dc_cidr at, loopback;
+
+    if (!dc_addresses_has_deny_rules(a))
+        return NULL;
+    if (!dc_cidr_from_socket(to, &at, NULL))
+        return &not_ip;
+    const struct address_block *by = find_refusing_block(a, &at);
+    if (!by && map_unspecified_to_loopback(&at, &loopback))
+        by = find_refusing_block(a, &loopback);
+    return by;
+}
+
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule)
 {
-    struct dc_cidr at, loopback;
-    const struct address_block *by = NULL;
+    const struct address_block *by = find_refusal(a, to);
 
-    if (!dc_addresses_has_deny_rules(a))
-        return true;
-    if (!dc_cidr_from_socket(to, &at, NULL)) {
-        *ret_rule = "neither IPv4 nor IPv6";
-        return false;
-    }
-    by = find_refusing_block(a, &at);
-    if (!by && map_unspecified_to_loopback(&at, &loopback))
-        by = find_refusing_block(a, &loopback);
     if (by)
         *ret_rule = by->text;
     return !by;
+}
+
+static bool has_cluster_policy(const struct dc_addresses *a)
+{
+    for (size_t i = 0; i < a->n_deny; i++) {
+        if (a->deny[i].section == SECTION_CLUSTER)
+            return true;
+    }
+    return false;
+}
+
+int dc_addresses_check(const struct dc_addresses *a, const char *name,
+                       const struct sockaddr *to, struct dc_err *err)
+{
+    const struct address_block *by = find_refusal(a, to);
+    char text[DC_ADDRESS_TEXT];
+
+    if (!by)
+        return 0;
+    /* The cluster's policy can lift a built-in entry too, without a change to the program. */
+    if (by->section != SECTION_OWN && has_cluster_policy(a))
+        return dc_fail(err, DC_DENIED, 0,
+                       "%s resolves to the address %s, which is refused by the cluster's "
+                       "address policy (%s); use another url, or ask the administrator of "
+                       "decant-controller to allow the address",
+                       name, dc_address_text(to, text), by->text);
+    return dc_fail(err, DC_DENIED, 0,
+                   "%s resolves to the address %s, which is refused (%s); use another url, "
+                   "or allow the address with --allow-address (decant copy, decant-node)",
+                   name, dc_address_text(to, text), by->text);
 }
 
 int dc_addresses_check_policies(const struct dc_addresses *a, const struct sockaddr *to,

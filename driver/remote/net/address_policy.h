@@ -23,13 +23,23 @@ struct dc_source_spec;
  */
 #define DC_ADDRESSES_POLICIES "what NetworkPolicies deny"
 
-#define DC_ADDRESSES_MAX 256 /* Maximum entries per list, ample for a hand-written policy. */
+/*
+ * Headings that divide a list into sections, by who chose the entries that follow. A list
+ * begins with the program's own section. An entry in the allow list lifts the deny entries of
+ * the same section and the built-in ones, so neither party can lift what the other one denies.
+ */
+#define DC_ADDRESSES_OWN      "from the program's options:"
+#define DC_ADDRESSES_CLUSTER  "from the cluster's policy:"
+#define DC_ADDRESSES_BUILT_IN "built in:"
+
+/* Maximum entries per section of a list, ample for a hand-written policy. */
+#define DC_ADDRESSES_MAX 256
 
 /*
  * Creates a policy from two NULL-terminated lists, either of which may be NULL. An entry is a
- * CIDR block ("10.0.0.0/8", "fd00::/8"), a single address, DC_ADDRESSES_MACHINE or
- * DC_ADDRESSES_GATEWAY. Host bits in a block are ignored. Fails with DC_BAD_INPUT for an
- * invalid entry. Free *ret with dc_addresses_free().
+ * CIDR block ("10.0.0.0/8", "fd00::/8"), a single address, DC_ADDRESSES_MACHINE,
+ * DC_ADDRESSES_GATEWAY or a heading. Host bits in a block are ignored. Fails with DC_BAD_INPUT
+ * for an invalid entry. Free *ret with dc_addresses_free().
  */
 int dc_addresses_new(const char *const *allow, const char *const *deny,
                      struct dc_addresses **ret, struct dc_err *err);
@@ -41,13 +51,19 @@ void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
 /*
  * Returns whether the policy allows connecting to an address. If not, *ret_rule is the matching
  * deny entry. A NULL policy, or one with no deny list, allows everything. Otherwise an address
- * is refused if it is in the deny list but not in the allow list, or is neither IPv4 nor IPv6.
+ * is refused if a deny entry matches and is not lifted, or if it is neither IPv4 nor IPv6.
  *
  * IPv4-mapped addresses (::ffff:0:0/96) are checked against the IPv4 entries. 0.0.0.0 and ::
  * also require loopback to be allowed, because the kernel connects them to it.
  */
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule);
+/*
+ * Like dc_addresses_allow(), but fails with DC_DENIED and explains who can allow the address.
+ * `name` is the host or URL that has resolved to it.
+ */
+int dc_addresses_check(const struct dc_addresses *a, const char *name,
+                       const struct sockaddr *to, struct dc_err *err);
 
 /*
  * If NetworkPolicies apply, checks an address that dc_addresses_allow() has accepted. Blocks

@@ -86,14 +86,8 @@ int dc_http_restrict_addresses(struct dc_http *http, const struct dc_source_spec
 static int check_address(const struct dc_http_req *req, const struct sockaddr *to,
                          struct dc_err *err)
 {
-    char text[DC_ADDRESS_TEXT];
-    const char *rule = NULL;
-
-    if (!dc_addresses_allow(req->http->addresses, to, &rule))
-        return dc_fail(err, DC_DENIED, 0,
-                       "%s resolves to the address %s, which is refused (%s); use another url, "
-                       "or allow the address with --allow-address (decant copy, decant-node)",
-                       req->url.name, dc_address_text(to, text), rule);
+    if (dc_addresses_check(req->http->addresses, req->url.name, to, err) != 0)
+        return -1;
     if (dc_addresses_check_policies(req->http->addresses, to, err) != 0)
         return dc_wrap(err, "%.100s", req->url.origin);
     return 0;

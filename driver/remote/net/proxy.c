@@ -121,13 +121,17 @@ static int take_proxy(const char *name, const char *value, struct dc_proxy *ret,
     return is_given(value) ? parse_proxy(name, "of the source", value, ret, err) : 0;
 }
 
+bool dc_source_has_proxy(const struct dc_source_spec *spec)
+{
+    return is_given(spec->http_proxy) || is_given(spec->https_proxy);
+}
+
 int dc_proxies_from_spec(const struct dc_source_spec *spec, struct dc_proxies *ret,
                          struct dc_err *err)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies p = {0};
 
-    if (!is_given(spec->http_proxy) && !is_given(spec->https_proxy) &&
-        dc_proxies_read(&p, err) != 0)
+    if (!dc_source_has_proxy(spec) && dc_proxies_read(&p, err) != 0)
         return -1;
     if (take_proxy("http_proxy", spec->http_proxy, &p.http, err) != 0 ||
         take_proxy("https_proxy", spec->https_proxy, &p.https, err) != 0)
@@ -147,6 +151,13 @@ static void proxy_done(struct dc_proxy *p)
     free(p->url);
     free(p->user);
     free(p->password);
+}
+
+int dc_proxy_check(const char *name, const char *where, const char *value, struct dc_err *err)
+{
+    DC_AUTO(proxy_done) struct dc_proxy parsed = {0};
+
+    return is_given(value) ? parse_proxy(name, where, value, &parsed, err) : 0;
 }
 
 void dc_proxies_done(struct dc_proxies *p)

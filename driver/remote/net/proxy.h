@@ -27,6 +27,13 @@ struct dc_proxies {
  * dc_proxies_done().
  */
 int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err);
+/* Returns whether the source sets a proxy, in which case the environment is ignored. */
+bool dc_source_has_proxy(const struct dc_source_spec *spec);
+/*
+ * Validates a proxy URL, which may be NULL or blank. The DC_BAD_INPUT error begins with `name`
+ * and `where`, and does not contain the value.
+ */
+int dc_proxy_check(const char *name, const char *where, const char *value, struct dc_err *err);
 /*
  * Like dc_proxies_read(), but a source's own proxy settings take precedence. See
  * decant/source.h.
