@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(node
     SOURCES address_policy.c agent.c disk_image.c driver_cache.c features.c http.c job_threads.c metrics.c request.c
-        run_job.c source_volume.c volume.c
+        request_source.c run_job.c source_volume.c volume.c
         clone/copy_stream.c clone/exact_copy.c clone/exact_verdict.c clone/remote_source.c clone/serve_source.c
         clone/tree_scan.c clone/volume_client.c clone/zero_units.c
         fill/bandwidth.c fill/completion_record.c fill/disk_file_backup.c fill/image_root.c fill/loop_threads.c

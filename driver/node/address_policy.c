@@ -1,19 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/address_policy.c - restricts the addresses that sources may resolve to.
+ * node/address_policy.c - decides where a request may connect, and through which proxy.
  *
  * Anyone who can create an Import chooses where this node connects. They must not reach
  * node-local services or the cloud's metadata service.
+ *
+ * A bundled agent gets its options from a storage vendor, so the controller sends the cluster's
+ * policy with each request. An address must be allowed by both. The result is an ordinary
+ * source spec, so the engine, the sandbox and its broker need to know nothing about either.
  */
 #include "node/address_policy.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "decant/cleanup.h"
+#include "location/spec_fields.h"
 #include "net/address_policy.h"
 #include "net/host_address.h"
+#include "net/proxy.h"
 
 /*
  * Ranges that are denied by default. Taken from the IANA IPv4 and IPv6 Special-Purpose Address
@@ -80,6 +89,7 @@ void dc_address_policy_deny_node(const char *const *node, const char *const *den
 {
     for (; deny && *deny; deny++)
         *ret++ = *deny;
+    *ret++ = DC_ADDRESSES_BUILT_IN;
     if (is_in_pod(node))
         *ret++ = DC_ADDRESSES_GATEWAY;
     for (; node && *node; node++)
@@ -87,48 +97,118 @@ void dc_address_policy_deny_node(const char *const *node, const char *const *den
     *ret = NULL;
 }
 
-int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow,
-                           const char *const *deny, struct dc_err *err)
+int dc_address_policy_check(const struct dc_address_policy *own, struct dc_err *err)
 {
-    size_t n = count_entries(deny);
-
-    if (check_addresses("allow", allow, err) != 0 || check_addresses("deny", deny, err) != 0)
+    if (check_addresses("allow", own->allow, err) != 0)
         return -1;
-    if (n + DC_LEN(denied_by_default) >= DC_ADDRESSES_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%zu addresses to deny: at most %zu are supported",
-                       n, (size_t)DC_ADDRESSES_MAX - DC_LEN(denied_by_default) - 1);
-    const char **all = calloc(n + DC_LEN(denied_by_default) + 2, sizeof *all);
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "addresses to deny");
-    all[0] = DC_ADDRESSES_POLICIES;
-    memcpy(all + 1, denied_by_default, sizeof denied_by_default);
-    if (n > 0)
-        memcpy(all + 1 + DC_LEN(denied_by_default), deny, n * sizeof *all);
-    *p = (struct dc_address_policy){.allow = allow, .deny = all};
+    return check_addresses("deny", own->deny, err);
+}
+
+/* --- Validating the cluster's policy --- */
+
+/* Accepts only networks, because the special entries of a list would change its meaning. */
+static int check_networks(const char *field, char *const *entries, size_t n, struct dc_err *err)
+{
+    struct dc_cidr parsed;
+
+    if (n > DC_ADDRESSES_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the cluster's policy has %zu addresses to %s; at most %d are supported",
+                       n, field, DC_ADDRESSES_MAX);
+    for (size_t i = 0; i < n; i++) {
+        if (!dc_cidr_parse(entries[i], &parsed))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "\"%.80s\" in the %s list of the cluster's policy is neither an "
+                           "address nor a CIDR block; expected for example 10.0.0.0/8",
+                           entries[i], field);
+    }
     return 0;
 }
 
-void dc_address_policy_done(struct dc_address_policy *p)
+static int check_cluster_policy(const Decant__V1alpha1__ClusterPolicy *cluster,
+                                struct dc_err *err)
 {
-    free(p->deny);
-    *p = (struct dc_address_policy){0};
+    static const char where[] = "in the cluster's policy";
+
+    if (check_networks("deny", cluster->deny, cluster->n_deny, err) != 0 ||
+        check_networks("allow", cluster->allow, cluster->n_allow, err) != 0 ||
+        dc_proxy_check("http_proxy", where, cluster->http_proxy, err) != 0)
+        return -1;
+    return dc_proxy_check("https_proxy", where, cluster->https_proxy, err);
 }
 
-/* The deny list of a spec with a namespace, until dc_address_policy_apply() extends it. */
-static const char *const only_policies[] = {DC_ADDRESSES_POLICIES, NULL};
+/* --- Applying the rules to a source --- */
 
-void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec)
+/* A NULL-terminated list with room for every heading, full sections and one special entry. */
+struct address_list {
+    const char *entries[3 * (DC_ADDRESSES_MAX + 1) + DC_LEN(denied_by_default) + 3];
+    size_t n;
+};
+
+static void add_entry(struct address_list *list, const char *entry)
 {
-    const bool has_policies = spec->deny == only_policies || spec->deny == p->deny;
-
-    spec->allow = p->allow;
-    spec->deny = has_policies ? p->deny : p->deny + 1;
+    assert(list->n + 1 < DC_LEN(list->entries));
+    list->entries[list->n++] = entry;
 }
 
-void dc_address_policy_set_namespace(const char *ns, struct dc_source_spec *spec)
+static void add_section(struct address_list *list, const char *heading,
+                        const char *const *entries, size_t n)
 {
-    if (!ns[0])
-        return;
-    spec->service_namespace = ns;
-    spec->deny = only_policies;
+    add_entry(list, heading);
+    for (size_t i = 0; i < n; i++)
+        add_entry(list, entries[i]);
+}
+
+/*
+ * Gives the source the cluster's proxies unless it has its own. The cluster's no_proxy belongs
+ * to those proxies, and the source's extends it. The caller frees *ret_no_proxy.
+ */
+static int inherit_proxies(const Decant__V1alpha1__ClusterPolicy *cluster,
+                           struct dc_source_spec *spec, char **ret_no_proxy, struct dc_err *err)
+{
+    if (dc_source_has_proxy(spec))
+        return 0;
+    *ret_no_proxy =
+        dc_asprintf("%s,%s", cluster->no_proxy, spec->no_proxy ? spec->no_proxy : "");
+    if (!*ret_no_proxy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "proxy");
+    spec->http_proxy = cluster->http_proxy;
+    spec->https_proxy = cluster->https_proxy;
+    spec->no_proxy = *ret_no_proxy;
+    return 0;
+}
+
+int dc_address_policy_apply(const struct dc_address_policy *own,
+                            const struct dc_request_policy *request,
+                            struct dc_source_spec *spec, struct dc_packed *ret_storage,
+                            struct dc_err *err)
+{
+    const Decant__V1alpha1__ClusterPolicy *cluster = request->cluster;
+    struct address_list allow = {0}, deny = {0};
+    struct dc_source_spec result = *spec;
+    dc_autofree char *no_proxy = NULL;
+
+    /* A refusal names the first entry that matches, so the cluster's come first. */
+    if (cluster) {
+        if (check_cluster_policy(cluster, err) != 0 ||
+            inherit_proxies(cluster, &result, &no_proxy, err) != 0)
+            return -1;
+        add_section(&allow, DC_ADDRESSES_CLUSTER, (const char *const *)cluster->allow,
+                    cluster->n_allow);
+        add_section(&deny, DC_ADDRESSES_CLUSTER, (const char *const *)cluster->deny,
+                    cluster->n_deny);
+    }
+    add_section(&deny, DC_ADDRESSES_BUILT_IN, denied_by_default, DC_LEN(denied_by_default));
+    if (request->ns) {
+        add_entry(&deny, DC_ADDRESSES_POLICIES);
+        result.service_namespace = request->ns;
+    }
+    add_section(&allow, DC_ADDRESSES_OWN, own->allow, count_entries(own->allow));
+    add_section(&deny, DC_ADDRESSES_OWN, own->deny, count_entries(own->deny));
+    result.allow = allow.entries;
+    result.deny = deny.entries;
+    if (dc_fields_deep_copy(dc_source_fields, &result, ret_storage, err) != 0)
+        return -1;
+    *spec = result;
+    return 0;
 }

@@ -163,7 +163,8 @@ static int apply_config(struct dc_agent *agent, const struct dc_agent_config *co
                        config->fills_max, DC_TABLE_RUNNING_MAX);
     if (configure_local_volumes(agent, config, err) != 0)
         return -1;
-    return dc_address_policy_init(&agent->policy, config->allow, config->deny, err);
+    agent->policy = (struct dc_address_policy){.allow = config->allow, .deny = config->deny};
+    return dc_address_policy_check(&agent->policy, err);
 }
 
 static int make_table(struct dc_agent *agent, const struct dc_agent_config *config,
@@ -291,7 +292,6 @@ bool dc_agent_stop(struct dc_agent *agent)
     dc_table_free(agent->table);
     dc_node_metrics_free(agent->metrics);
     dc_fill_log_free(agent->fill_log);
-    dc_address_policy_done(&agent->policy);
     dc_bandwidth_done(&agent->bandwidth);
     dc_shared_downloads_done(&agent->shared_downloads);
     dc_uploads_done(&agent->uploads);

@@ -47,7 +47,7 @@ struct settings {
     struct dc_agent_config agent;
     uint64_t writers, fills;
     struct dc_opt_list allow, deny, node;
-    const char *denied[2 * DC_OPT_LIST_MAX + 2]; /* `deny` plus the node's addresses. */
+    const char *denied[2 * DC_OPT_LIST_MAX + 3]; /* `deny` plus the node's addresses. */
     unsigned sandboxing;                         /* An enum dc_sandboxing. */
     bool worker, reader, sidecar;
     const char *volumes;

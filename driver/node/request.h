@@ -9,6 +9,7 @@
 #include "decant/source.h"
 #include "net/temporary_credentials.h"
 #include "node/jobs/table.h"
+#include "node/request_source.h"
 #include "proto/decant.pb-c.h"
 
 /*
@@ -30,30 +31,21 @@ struct dc_request {
     /* Temporary credentials. Unused entries have a NULL `header`. */
     struct dc_session_credentials credentials[DC_CREDENTIALS_MAX];
     struct dc_kv *pairs, *source_pairs; /* Storage for the map entries of both volumes. */
-    const char **headers;               /* NULL-terminated. */
+    struct dc_packed storage;           /* Holds the strings of `source` or `destination`. */
 };
 
 /*
  * Validates and copies a request. Fails with DC_BAD_INPUT for an invalid field, or
  * DC_UNSUPPORTED. If `local` is set, the volume is already attached and its CSI fields are
- * optional.
+ * optional. The source or destination is subject to `policy`, as in dc_request_source().
  */
 int dc_request_new(const Decant__V1alpha1__StartFillRequest *req, bool local,
-                   struct dc_request **ret, struct dc_err *err);
+                   const struct dc_address_policy *policy, struct dc_request **ret,
+                   struct dc_err *err);
 int dc_request_new_export(const Decant__V1alpha1__StartExportRequest *req, bool local,
-                          struct dc_request **ret, struct dc_err *err);
+                          const struct dc_address_policy *policy, struct dc_request **ret,
+                          struct dc_err *err);
 void dc_request_free(struct dc_request *r); /* Accepts NULL. */
-
-bool dc_request_is_archive(Decant__V1alpha1__ContentType type);
 
 /* Returns the name of the checksum file, pointing into `req`, or NULL if there is none. */
 const char *dc_request_checksum_file(const Decant__V1alpha1__StartFillRequest *req);
-
-/*
- * Converts a Source message to a spec that points into `msg`. The size of a blank source is
- * left unset. `*ret_headers` is NULL or an array that the spec uses: free it when done with the
- * spec.
- */
-int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__ContentType type,
-                      struct dc_source_spec *ret, const char ***ret_headers,
-                      struct dc_err *err);

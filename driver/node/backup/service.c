@@ -8,10 +8,9 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 #include "decant/loop.h"
-#include "node/address_policy.h"
 #include "node/agent.h"
 #include "node/jobs/call_slots.h"
-#include "node/request.h"
+#include "node/request_source.h"
 #include "node/service/service.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
@@ -38,15 +37,14 @@ int dc_node_serve_object(void *service, struct dc_rpc_call *call, const Protobuf
     const Decant__V1alpha1__Source *object = dc_objects_source(msg);
     struct call_context a = {.agent = service, .call = call};
     struct dc_task_call task = {.stopped = is_stopped, .arg = &a};
-    dc_autofree const char **headers = NULL;
+    DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
 
     if (!object)
         return dc_fail(err, DC_BAD_INPUT, 0, "expected the url of an object in http.url");
-    if (dc_request_source(object, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &task.server,
-                          &headers, err) != 0 ||
+    if (dc_request_source(object, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &a.agent->policy,
+                          &task.server, &storage, err) != 0 ||
         dc_loop_new(&task.loop, err) != 0)
         return dc_fail_known_method(err);
-    dc_address_policy_apply(&a.agent->policy, &task.server);
     struct dc_call_slot slot = {.tenant = object->tenant};
     int rc = dc_call_slot_acquire(a.agent->table, &slot, SLOT_WAIT_MS, err);
 

@@ -227,7 +227,6 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     if (!image)
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);
-    dc_address_policy_apply(&p->agent->policy, &spec.to);
     p->bandwidth.tenant = p->job->tenant;
     spec.connections = dc_bandwidth_join_push(&p->agent->bandwidth, &p->bandwidth);
     const int rc = p->remote ? push_remote_volume(p, spec, &result, err)

@@ -21,7 +21,7 @@
 #include "base/volume/claim_size.h"
 #include "files/file_options.h"
 #include "files/files_fill.h"
-#include "node/request.h"
+#include "node/request_source.h"
 
 #define RECORD         ".decant-folders"
 #define RECORD_VERSION 1
@@ -29,7 +29,7 @@
 void dc_directories_done(struct dc_directories *f)
 {
     for (size_t i = 0; i < f->n; i++)
-        free(f->item[i].lists);
+        dc_packed_done(&f->item[i].storage);
     f->n = 0;
 }
 
@@ -61,10 +61,9 @@ static int probe_directory(struct dc_directory *directory, struct dc_agent *agen
                            const Decant__V1alpha1__Source *source,
                            struct dc_temporary_login *credentials, struct dc_probe_run *p)
 {
-    if (dc_request_source(source, DECANT__V1ALPHA1__CONTENT_TYPE__FILES, &directory->source,
-                          &directory->lists, &p->err) != 0)
+    if (dc_request_source(source, DECANT__V1ALPHA1__CONTENT_TYPE__FILES, &agent->policy,
+                          &directory->source, &directory->storage, &p->err) != 0)
         return -1;
-    dc_address_policy_apply(&agent->policy, &directory->source);
     directory->source.probe_bytes = p->spec.probe_bytes;
     directory->source.login = credentials;
     /*

@@ -23,8 +23,8 @@ struct dc_directories {
     struct dc_temporary_login *const *credentials;
     struct dc_directory {
         const char *name;
-        struct dc_source_spec source; /* Points into the request message. */
-        const char **lists;
+        struct dc_source_spec source; /* Points into `storage`. */
+        struct dc_packed storage;
         char validator[DC_DIGEST_TEXT];
     } item[DC_DIRECTORIES_MAX];
     size_t n;

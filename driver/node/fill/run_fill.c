@@ -607,13 +607,11 @@ static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
 static int find_checksum(struct fill_run *r, const struct dc_request *req,
                          char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct dc_source_spec image = req->source;
-    const struct dc_checksum_file file = {&image, dc_request_checksum_file(req->msg),
+    const struct dc_checksum_file file = {&req->source, dc_request_checksum_file(req->msg),
                                           is_cancelled, r};
 
     if (!file.name)
         return 0;
-    dc_address_policy_apply(&r->agent->policy, &image);
     r->spec.checksum = ret;
     return dc_checksum_file_read(&r->agent->sandboxing, &file, ret, err);
 }

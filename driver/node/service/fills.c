@@ -330,7 +330,8 @@ static int on_start_export(void *service, struct dc_rpc_call *call, const Protob
     struct dc_request *req;
 
     if (dc_require_feature(DC_FEATURE_PROTECTION, "exporting a volume", err) != 0 ||
-        dc_request_new_export(export, dc_agent_is_worker(agent), &req, err) != 0 ||
+        dc_request_new_export(export, dc_agent_is_worker(agent), &agent->policy, &req, err) !=
+            0 ||
         start_job(agent, call, req, reply, err) != 0)
         return dc_fail_known_method(err);
     return 0;
@@ -344,9 +345,8 @@ static int on_start_fill(void *service, struct dc_rpc_call *call, const Protobuf
     struct dc_agent *agent = service;
     struct dc_request *req;
 
-    if (dc_request_new(fill, dc_agent_is_worker(agent), &req, err) != 0)
+    if (dc_request_new(fill, dc_agent_is_worker(agent), &agent->policy, &req, err) != 0)
         return -1;
-    dc_address_policy_apply(&agent->policy, &req->source);
     return start_job(agent, call, req, reply, err);
 }
 

@@ -148,12 +148,11 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
     struct dc_agent *agent = service;
     struct dc_probe_run p = {
         .asks_version = req->asks_version, .is_stopped = is_call_cancelled, .arg = call};
-    const char **made = NULL;
+    DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
 
-    if (dc_request_source(req->source, req->content_type, &p.spec, &made, &p.err) != 0)
+    if (dc_request_source(req->source, req->content_type, &agent->policy, &p.spec, &storage,
+                          &p.err) != 0)
         return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
-    dc_autofree const char **headers = made; /* Freed on return. `p.spec` points to it. */
-    (void)headers;
     if (dc_source_has_trait(&p.spec, DC_TRAIT_UPLOAD))
         return dc_fail(err, DC_BAD_INPUT, 0, "an upload is inspected when it arrives");
     if (dc_source_has_trait(&p.spec, DC_TRAIT_VOLUME))
@@ -162,7 +161,6 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
     p.tenant = req->source->tenant;
     p.spec.probe_bytes = req->reads_layers ? DC_FILES_PROBE_BYTES : 0;
-    dc_address_policy_apply(&agent->policy, &p.spec);
     if (dc_has_directories(req->source->files))
         probe_directories(agent, req->source->files, &p);
     else

@@ -22,7 +22,7 @@ extern const struct dc_task dc_checksum_file_task;
  * on the same server so that the image's credentials go to no other host.
  */
 struct dc_checksum_file {
-    const struct dc_source_spec *image; /* The address policy must already be applied. */
+    const struct dc_source_spec *image;
     const char *name;
     bool (*stopped)(void *arg);
     void *arg;

@@ -5,8 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "decant/cleanup.h"
 #include "lib/test.h"
 #include "node/request.h"
+
+static const struct dc_address_policy defaults = {0};
 
 static char *text(const char *s)
 {
@@ -67,7 +70,7 @@ TEST(request_keeps_every_field)
     msg.volume = &volume;
     msg.source = &source;
 
-    assert_int_equal(dc_request_new(&msg, false, &r, &err), 0);
+    assert_int_equal(dc_request_new(&msg, false, &defaults, &r, &err), 0);
     memset(&http, 0, sizeof http); /* the request has made a copy */
     assert_string_equal(r->source.url, "http://h/");
     assert_string_equal(r->source.user, "me");
@@ -106,18 +109,17 @@ TEST(nbd_url_is_accepted_unless_it_is_a_unix_socket)
         Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
         Decant__V1alpha1__HttpSource from = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
         struct dc_source_spec spec = {0};
-        const char **headers = NULL;
+        DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
         struct dc_err err = {0};
 
         from.url = text(rows[i].url);
         source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
         source.http = &from;
-        (void)dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec,
-                                &headers, &err);
+        (void)dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &defaults,
+                                &spec, &storage, &err);
         assert_int_equal(err.kind, rows[i].want);
         if (rows[i].want == DC_OK)
             assert_int_equal(spec.kind, DC_SOURCE_NBD);
-        free(headers);
     }
 }
 
@@ -141,7 +143,7 @@ TEST(a_key_goes_with_its_own_url)
         Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
         Decant__V1alpha1__HttpSource from = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
         struct dc_source_spec spec = {0};
-        const char **headers = NULL;
+        DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
         struct dc_err err = {0};
 
         from.url = text(rows[i].url);
@@ -149,14 +151,13 @@ TEST(a_key_goes_with_its_own_url)
         from.private_key = text(rows[i].key);
         source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
         source.http = &from;
-        (void)dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec,
-                                &headers, &err);
+        (void)dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &defaults,
+                                &spec, &storage, &err);
         assert_int_equal(err.kind, rows[i].want);
         if (rows[i].want == DC_OK) {
             assert_string_equal(spec.url, "http://h/a");
             assert_string_equal(spec.key, key);
         }
-        free(headers);
     }
 }
 
@@ -165,7 +166,7 @@ TEST(registry_source_is_converted_or_refused)
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__RegistrySource from = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
     struct dc_source_spec spec = {0};
-    const char **headers = NULL;
+    DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
     struct dc_err err = {0};
 
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
@@ -173,22 +174,20 @@ TEST(registry_source_is_converted_or_refused)
     from.image = text("docker://r.example/a:1?platform=linux/arm64&tls=on");
     from.user = text("me");
     from.password = text("secret");
-    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec,
-                                       &headers, &err),
+    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT,
+                                       &defaults, &spec, &storage, &err),
                      0);
-    free(headers);
     assert_int_equal(spec.kind, DC_SOURCE_REGISTRY);
     assert_string_equal(spec.url, from.image);
     assert_string_equal(spec.user, "me");
     assert_null(spec.ca_pem);
-    headers = NULL;
-    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE, &spec,
-                                       &headers, &err),
+    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE,
+                                       &defaults, &spec, &storage, &err),
                      -1);
     dc_err_clear(&err);
     from.image = text("");
-    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec,
-                                       &headers, &err),
+    assert_int_equal(dc_request_source(&source, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT,
+                                       &defaults, &spec, &storage, &err),
                      -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
@@ -228,7 +227,7 @@ static void refused(const struct copy *c, bool local, const char *why)
     struct dc_request *r = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_request_new(&c->msg, local, &r, &err), -1);
+    assert_int_equal(dc_request_new(&c->msg, local, &defaults, &r, &err), -1);
     if (!strstr(err.msg, why))
         fail_msg("%s", err.msg);
     assert_null(r);
@@ -241,7 +240,7 @@ TEST(clone_request_is_converted_or_refused)
     struct copy c;
 
     copy_init(&c);
-    assert_int_equal(dc_request_new(&c.msg, false, &r, &err), 0);
+    assert_int_equal(dc_request_new(&c.msg, false, &defaults, &r, &err), 0);
     assert_string_equal(r->volume.volume_id, "to");
     assert_false(r->volume.read_only);
     assert_string_equal(r->source_volume.volume_id, "from");
@@ -251,7 +250,7 @@ TEST(clone_request_is_converted_or_refused)
 
     c.from.driver = c.from.volume_handle = c.from.pv_name = text("");
     /* A worker's volumes are already attached. */
-    assert_int_equal(dc_request_new(&c.msg, true, &r, &err), 0);
+    assert_int_equal(dc_request_new(&c.msg, true, &defaults, &r, &err), 0);
     dc_request_free(r);
     refused(&c, false, "source.volume.volume: driver");
     copy_init(&c);
@@ -278,18 +277,17 @@ TEST(single_request_url_excludes_the_ordinary_url)
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
     struct dc_source_spec spec = {0};
-    const char **headers = NULL;
+    DC_AUTO(dc_packed_done) struct dc_packed storage = {0};
     struct dc_err err = {0};
 
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     source.http = &http;
     http.single_request_url = text("http://h/once");
-    assert_int_equal(dc_request_source(&source, disk, &spec, &headers, &err), 0);
+    assert_int_equal(dc_request_source(&source, disk, &defaults, &spec, &storage, &err), 0);
     assert_string_equal(spec.url, "http://h/once");
     assert_true(spec.single_request);
-    free(headers);
 
     http.url = text("http://h/other");
-    assert_int_equal(dc_request_source(&source, disk, &spec, &headers, &err), -1);
+    assert_int_equal(dc_request_source(&source, disk, &defaults, &spec, &storage, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }

@@ -11,7 +11,7 @@ decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib
 
 # These tests run a complete agent, with their own CSI plugin and HTTP server.
 foreach(module agent agent_sandboxed agent_exact agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_credentials
-        agent_added_space agent_connections agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
+        agent_added_space agent_cluster_policy agent_connections agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
     decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
         SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
             ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
@@ -30,6 +30,7 @@ foreach(module agent agent_sandboxed agent_exact agent_files agent_left agent_le
     add_dependencies(test_${module} decant)
 endforeach()
 target_link_libraries(test_agent_sandboxed PRIVATE sandboxed_child)
+target_link_libraries(test_agent_cluster_policy PRIVATE sandboxed_child)
 target_link_libraries(test_agent_connections PRIVATE sandboxed_child)
 target_link_libraries(test_agent_credentials PRIVATE sandboxed_child)
 target_link_libraries(test_agent_share PRIVATE sandboxed_child)
