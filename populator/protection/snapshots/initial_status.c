@@ -41,9 +41,7 @@ const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim
     return ret;
 }
 
-__attribute__((format(printf, 3, 4))) static bool set_refusal(struct dc_ws_refusal *r,
-                                                              const char *reason,
-                                                              const char *fmt, ...)
+bool dc_ws_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
 {
     va_list args;
 
@@ -162,13 +160,13 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refusal *r)
 {
     if (!claim)
-        return set_refusal(r, "ClaimNotFound",
-                           "PVC %s does not exist; create it, then create the snapshot again",
-                           name);
+        return dc_ws_refuse(r, "ClaimNotFound",
+                            "PVC %s does not exist; create it, then create the snapshot again",
+                            name);
     if (dc_json_is_deleting(claim))
-        return set_refusal(r, "ClaimNotReady", DC_TERMINATING_PVC_TEXT, name);
+        return dc_ws_refuse(r, "ClaimNotReady", DC_TERMINATING_PVC_TEXT, name);
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
-        return set_refusal(
+        return dc_ws_refuse(
             r, "ClaimNotReady",
             "PVC %s has no volume yet; create the snapshot again when it is Bound", name);
     return true;
@@ -287,11 +285,11 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
             "supports snapshots, create one. Otherwise use --stop (spec.copy)",
             driver);
     if (!class)
-        return set_refusal(r, "SeveralSnapshotClasses",
-                           "the driver %s has %zu VolumeSnapshotClasses; set the "
-                           "annotation " ANNOTATION_DEFAULT_CLASS
-                           ": \"true\" on one of them, and create the snapshot again",
-                           driver, count);
+        return dc_ws_refuse(r, "SeveralSnapshotClasses",
+                            "the driver %s has %zu VolumeSnapshotClasses; set the "
+                            "annotation " ANNOTATION_DEFAULT_CLASS
+                            ": \"true\" on one of them, and create the snapshot again",
+                            driver, count);
     return dc_json_append(status, "volumes",
                           json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
                                     dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
@@ -370,10 +368,10 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
         if (is_replaced_pvc(snapshot, claim, f->pods))
             continue;
         if (dc_ws_is_migration_target(f->workload, f->instance, claim_name))
-            return set_refusal(r, "ClaimNotReady",
-                               "KubeVirt has not finished migrating a disk to PVC %s; create "
-                               "the snapshot again when it has",
-                               claim_name);
+            return dc_ws_refuse(r, "ClaimNotReady",
+                                "KubeVirt has not finished migrating a disk to PVC %s; create "
+                                "the snapshot again when it has",
+                                claim_name);
         if (is_stuck_pending(status, snapshot, claim)) {
             if (!add_excluded_volume(
                     status, claim_name, "ClaimNotReady",
@@ -496,17 +494,17 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     const json_t *excluded = choose_excluded_volume(status);
 
     if (found > DC_WORKLOAD_VOLUMES)
-        return set_refusal(
+        return dc_ws_refuse(
             r, "TooManyVolumes",
             "%s has more than %d PVCs; take several snapshots, each with a selector", source,
             DC_WORKLOAD_VOLUMES);
     if (json_array_size(json_object_get(status, "volumes")) > 0)
         return true;
     if (excluded)
-        return set_refusal(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s", source,
-                           dc_json_text_or_empty(excluded, "name"),
-                           dc_json_text_or_empty(excluded, "message"));
-    return set_refusal(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
+        return dc_ws_refuse(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s",
+                            source, dc_json_text_or_empty(excluded, "name"),
+                            dc_json_text_or_empty(excluded, "message"));
+    return dc_ws_refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }
 
 static void remove_indication(json_t *status, const char *indication)

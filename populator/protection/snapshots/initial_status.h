@@ -46,6 +46,10 @@ struct dc_ws_refusal {
     unsigned losses; /* The losses because of which it was refused; see chain/losses.h. */
 };
 
+/* Sets the refusal, and returns false. */
+bool dc_ws_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /*
  * Builds a snapshot's initial status, without conditions. `found` lists the volumes of
  * f->workload, and `now` is an RFC 3339 time. Returns NULL if the snapshot is refused

@@ -152,9 +152,8 @@ static void plan_denied_hooks(const struct dc_ws_observed *o, struct dc_ws_plan 
     p->ready = false;
     p->reason = DC_LOSS_REFUSED;
     (void)snprintf(p->message, sizeof p->message,
-                   "Decant is not allowed to run the hooks of the pods. " DC_WS_ALLOW_HOOKS
-                   "%.400s",
-                   o->ns, o->controller_ns, o->freeze.advice);
+                   DC_WS_HOOKS_DENIED ". " DC_WS_ALLOW_HOOKS "%.400s", o->ns, o->controller_ns,
+                   o->freeze.advice);
 }
 
 static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)

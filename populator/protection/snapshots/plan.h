@@ -18,6 +18,7 @@
 #include "snapshots/initial_status.h"
 #include "snapshots/run_hooks.h"
 
+#define DC_WS_HOOKS_DENIED "Decant is not allowed to run the hooks of the pods"
 /* A format for the snapshot's namespace and that of the controller. */
 #define DC_WS_ALLOW_HOOKS                                                           \
     "To allow it in this namespace: kubectl create rolebinding decant-hooks -n %s " \

@@ -58,8 +58,8 @@ static bool ask_about_hooks(struct dc_view *v, const json_t *schedule, const jso
         return false;
     *if_denied = (struct dc_ws_refusal){.reason = DC_LOSS_REFUSED, .losses = losses};
     (void)snprintf(if_denied->message, sizeof if_denied->message,
-                   "Decant is not allowed to run the hooks of the pods, so the snapshots would "
-                   "be Degraded (%s). " DC_WS_ALLOW_HOOKS "%.400s",
+                   DC_WS_HOOKS_DENIED
+                   ", so the snapshots would be Degraded (%s). " DC_WS_ALLOW_HOOKS "%.400s",
                    dc_losses_format(losses, names), dc_namespace(schedule), v->config->ns,
                    dc_ws_advise_on_losses(schedule, losses, advice));
     out->step = DC_WS_CHECKING_HOOKS;

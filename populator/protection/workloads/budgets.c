@@ -114,8 +114,7 @@ static enum budget_answer ask_budget(const struct dc_stop *stop, const json_t *b
     /* Kubernetes cannot compute the budget if the pods' owner has no scale subresource. */
     if (dc_json_find(dc_json_at(budget, "status.conditions"), "reason", "SyncFailed"))
         return n.has_unready_other ? ALLOWS_LATER : NEVER_ALLOWS;
-    if (dc_json_int(budget, "status.observedGeneration") <
-        dc_json_int(budget, "metadata.generation"))
+    if (!dc_is_generation_observed(budget))
         return ALLOWS_LATER;
     if (!can_ever_allow(budget, &n))
         return NEVER_ALLOWS;

@@ -15,8 +15,6 @@
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
-#define NOT_AS_IT_WAS "WouldChange"
-
 static int64_t get_ordinal(const json_t *pod)
 {
     const char *dash = strrchr(dc_name(pod), '-');
@@ -80,7 +78,7 @@ static void check_revision(const struct dc_stop *stop, const json_t *set, const 
         return;
     if (is_behind || dc_json_text_is(set, "spec.updateStrategy.type", "OnDelete") ||
         has_failing_pod(stop, set, now_s))
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "pod %s runs revision %s, but would come back with %s. Finish or undo "
                        "the rollout of StatefulSet %s first",
                        dc_name(pod), dc_json_label(pod, DC_LABEL_REVISION), next, dc_name(set));
@@ -136,7 +134,7 @@ static void check_order(const struct dc_stop *stop, const json_t *set, const jso
         get_ordinal(pod) <= o->ordinal || !dc_json_has_condition(pod, "Ready"))
         return;
     if (is_failing(o->pod, now_s))
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "pod %s would not come back, because StatefulSet %s creates its pods in "
                        "order, and %s is not Ready. Repair that pod first",
                        dc_name(pod), dc_name(set), dc_name(o->pod));
@@ -216,9 +214,7 @@ static void check_set(const struct dc_stop *stop, const json_t *set, int64_t now
                                 : dc_stop_will_end_pod(stop, pod)))
             continue;
         check_order(stop, set, pod, &obstacle, now_s, ret);
-        if (dc_json_at(set, "status.observedGeneration") &&
-            dc_json_int(set, "status.observedGeneration") <
-                dc_json_int(set, "metadata.generation"))
+        if (dc_json_at(set, "status.observedGeneration") && !dc_is_generation_observed(set))
             dc_stop_report(ret, DC_STOP_WAIT, NULL,
                            "waiting for Kubernetes to process a change of StatefulSet %s",
                            dc_name(set));
@@ -255,7 +251,7 @@ static bool check_returned_revision(const struct dc_stop *stop, const json_t *vo
         if (!has_other_revision(pod, revision) ||
             !dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             continue;
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "pod %s has changed from revision %s to %s since it was stopped. Try "
                        "again when that rollout has finished",
                        dc_name(pod), revision, dc_json_label(pod, DC_LABEL_REVISION));

@@ -7,6 +7,8 @@
 #include "workloads/stop.h"
 
 #define DC_STOP_TEXT_SIZE 640
+/* The reason for refusing a workload that would not come back as it was. */
+#define DC_STOP_WOULD_CHANGE "WouldChange"
 
 struct dc_stop_verdict {
     enum dc_stop_result {

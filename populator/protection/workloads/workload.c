@@ -68,6 +68,12 @@ static void add_expression(struct dc_buf *b, const json_t *expression)
     dc_buf_adds(b, ")");
 }
 
+bool dc_is_generation_observed(const json_t *object)
+{
+    return dc_json_int(object, "status.observedGeneration") >=
+           dc_json_int(object, "metadata.generation");
+}
+
 bool dc_workload_selector_text(const json_t *selector, struct dc_buf *ret)
 {
     const json_t *expression;
