@@ -77,8 +77,6 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     c->work = work;
     c->shared = (struct dc_cache_context){settings, json_object()};
-    if (!c->shared.refusals)
-        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     if (dc_metrics_add_all(dc_work_runtime(work)->metrics->all, metrics, FAMILIES, c->family,
                            err) != 0)
         return -1;
@@ -283,14 +281,11 @@ static void reconcile_cache(struct dc_view *view, const json_t *object, void *st
     if (view->step == DC_CACHE_ADD_SPARE && view->n_answers > 0)
         record_spare_response(view, store);
     expire_spare_rejections(view, out);
-    bool seen = dc_cache_observe(view, NULL, &s);
+    dc_cache_observe(view, NULL, &s);
     const struct dc_cache_world world = {s.items, s.n, c->shared.limits, view->wall_ms};
 
     flag_possibly_used_spares(view, &s, out);
-    if (!seen || !dc_cache_plan_next(&world, &plan)) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "claims of the cache");
-        return;
-    }
+    dc_cache_plan_next(&world, &plan);
     set_gauges(c, &world);
     const json_t *claim =
         plan.item ? json_array_get(s.claims, (size_t)(plan.item - s.items)) : NULL;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/cache_pvc.h"
@@ -244,7 +245,7 @@ static const struct dc_cache_item *find_item(const struct dc_cache_observation *
     return NULL;
 }
 
-bool dc_cache_observe(struct dc_view *view, const char *source,
+void dc_cache_observe(struct dc_view *view, const char *source,
                       struct dc_cache_observation *ret)
 {
     const json_t *labelled = dc_cache_list_pvcs(view, source);
@@ -252,15 +253,10 @@ bool dc_cache_observe(struct dc_view *view, const char *source,
     size_t i;
 
     *ret = (struct dc_cache_observation){.claims = dc_view_hold(view, claims)};
-    if (!ret->claims)
-        return false;
     json_array_foreach (labelled, i, claim)
-        if (dc_cache_role_of(claim, view->config->volumes_ns) != DC_CACHE_USER &&
-            json_array_append(claims, claim) != 0)
-            return false;
-    ret->items = calloc(json_array_size(claims) + 1, sizeof *ret->items);
-    if (!ret->items)
-        return false;
+        if (dc_cache_role_of(claim, view->config->volumes_ns) != DC_CACHE_USER)
+            (void)json_array_append(claims, claim);
+    ret->items = dc_xcalloc(json_array_size(claims), sizeof *ret->items);
     ret->n = json_array_size(claims);
     json_array_foreach (claims, i, claim) {
         ret->items[i] = observe_item(view, claim);
@@ -268,7 +264,6 @@ bool dc_cache_observe(struct dc_view *view, const char *source,
             observe_users(view, claim, &ret->items[i]);
         ret->items[i].parent = find_item(ret, dc_cache_parent_of(claim));
     }
-    return true;
 }
 
 void dc_cache_observation_done(struct dc_cache_observation *s)

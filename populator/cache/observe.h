@@ -13,9 +13,9 @@ struct dc_cache_observation {
 /*
  * Observe all of the cache's PVCs if `source` is NULL. Otherwise observe those of one source,
  * for an Import's status, and omit what depends on other Imports and users' PVCs, which would
- * take quadratic time. Returns false if out of memory.
+ * take quadratic time.
  */
-bool dc_cache_observe(struct dc_view *view, const char *source,
+void dc_cache_observe(struct dc_view *view, const char *source,
                       struct dc_cache_observation *ret);
 void dc_cache_observation_done(struct dc_cache_observation *s);
 

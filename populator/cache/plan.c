@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 
 /*
@@ -403,19 +404,16 @@ static void add_spare(const struct cache_inventory *s, struct dc_cache_plan *p)
     }
 }
 
-bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret)
+void dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret)
 {
-    dc_autofree struct item_state *standings = calloc(w->n + 1, sizeof *standings);
-    dc_autofree struct cache_usage *rooms = calloc(w->n + 1, sizeof *rooms);
-    dc_autofree item_ref *items = calloc(w->n + 1, sizeof(item_ref));
+    dc_autofree struct item_state *standings = dc_xcalloc(w->n, sizeof *standings);
+    dc_autofree struct cache_usage *rooms = dc_xcalloc(w->n, sizeof *rooms);
+    dc_autofree item_ref *items = dc_xcalloc(w->n, sizeof(item_ref));
     struct cache_inventory s = {.w = w, .item_states = standings, .namespaces = rooms};
 
-    if (!standings || !rooms || !items)
-        return false;
     take_inventory(&s, items);
     *ret = (struct dc_cache_plan){.step = DC_CACHE_IDLE};
     if (!delete_unneeded_item(&s, ret) && !record_use(w, ret) && !enforce_limits(&s, ret) &&
         !admit_waiting_item(&s, ret))
         add_spare(&s, ret);
-    return true;
 }

@@ -76,7 +76,7 @@ struct dc_cache_world {
     int64_t now_ms;
 };
 
-/* Choose the next step. Returns false if out of memory. */
-bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret);
+/* Choose the next step. */
+void dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret);
 /* Return the total size of the admitted PVCs, which use or may use storage. */
 uint64_t dc_cache_usage(const struct dc_cache_world *w);

@@ -99,16 +99,15 @@ static json_t *describe_cache_state(const json_t *import, const struct cache_sum
 
 static json_t *build_cache_status(const json_t *import, const struct cache_summary *sum)
 {
-    dc_autojson json_t *cache = describe_cache_state(import, sum);
+    json_t *cache = describe_cache_state(import, sum);
     char used[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(sum->used_ms, false, used);
-    if (json_object_update_new(
-            cache, json_pack("{sI sI sI ss*}", "volumes", sum->volumes, "spares", sum->spares,
-                             "bytes", (json_int_t)DC_MIN(sum->bytes, (uint64_t)INT64_MAX),
-                             "lastUsed", sum->used_ms > 0 ? used : NULL)) != 0)
-        return NULL;
-    return dc_steal(cache);
+    (void)json_object_update_new(
+        cache, json_pack("{sI sI sI ss*}", "volumes", sum->volumes, "spares", sum->spares,
+                         "bytes", (json_int_t)DC_MIN(sum->bytes, (uint64_t)INT64_MAX),
+                         "lastUsed", sum->used_ms > 0 ? used : NULL));
+    return cache;
 }
 
 static void warn_owner(const json_t *cache, struct dc_outcome *out)
@@ -135,12 +134,15 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
         return;
     }
     bool shared = dc_cache_is_shared(import, &dc_cache_limits_of(view)->shared);
-    bool seen =
-        dc_cache_hash_source(import, shared, source) && dc_cache_observe(view, source, &s);
+    if (!dc_cache_hash_source(import, shared, source)) {
+        dc_set_status(out, NULL);
+        return;
+    }
+    dc_cache_observe(view, source, &s);
     const struct cache_summary sum = summarize_cache(view, &s);
 
     dc_view_subscribe(view, DC_CACHE_REFUSALS);
-    if (!seen || !dc_json_put(status, "cache", build_cache_status(import, &sum))) {
+    if (!dc_json_put(status, "cache", build_cache_status(import, &sum))) {
         dc_set_status(out, NULL);
         return;
     }
