@@ -74,12 +74,12 @@ void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret);
  */
 bool dc_ds_is_propagated_label(const char *label);
 
-/* Build the DataSource's status, or return NULL if out of memory. `previous` may be NULL. */
+/* Build the DataSource's status. `previous` may be NULL. */
 json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
                           const char *now);
 
 /*
  * Return the KubeVirt labels, such as the default instance type, that the DataSource has yet to
- * copy from its PVC or snapshot. NULL if there are none or memory runs out.
+ * copy from its PVC or snapshot. NULL if there are none.
  */
 json_t *dc_ds_labels_make(const json_t *datasource, const json_t *origin);

@@ -17,7 +17,7 @@ const json_t *dc_dv_find_cache_owner(struct dc_view *v, const struct dc_ds_ref *
 
 /*
  * Build spec.cache from the annotations of `owner`, which may be NULL. Returns NULL if they
- * request no cache, or if out of memory.
+ * request no cache.
  */
 json_t *dc_dv_cache_make(const json_t *owner);
 void dc_dv_list_ignored_spares(const json_t *owner, struct dc_ignored *ret);

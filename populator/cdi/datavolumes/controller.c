@@ -58,7 +58,6 @@ static void create_source(const struct dc_dv_observation *s, struct dc_outcome *
 {
     json_t *source = dc_dv_source_make(s->dv, &s->origin, &s->defaults);
 
-    /* If memory runs out, the source just has no cache, which is only slower. */
     (void)dc_json_put(json_object_get(source, "spec"), "cache", dc_dv_cache_make(s->cache_of));
     dc_create(out, dc_dv_source_kind(s->observed.source), source);
 }

@@ -175,8 +175,8 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
     dc_autojson json_t *spec = make_source_spec(dv, origin, &defaults->storage);
     char name[DC_DV_SOURCE_NAME_SIZE];
 
-    if (dc_dv_preallocates(dv, defaults) && !dc_json_put(spec, "preallocation", json_true()))
-        return NULL;
+    if (dc_dv_preallocates(dv, defaults))
+        (void)dc_json_put(spec, "preallocation", json_true());
     return dc_object_new(dc_dv_source_kind(dc_dv_source(dv)), dc_namespace(dv),
                          dc_dv_source_name(dv, name),
                          json_pack("{s{so* s[o]} sO}", "metadata", "annotations",
@@ -237,7 +237,7 @@ static json_t *make_annotations(const json_t *dv, const json_t *spec,
     return annotations;
 }
 
-/* Build the PVC's labels, or return NULL if out of memory. */
+/* Build the PVC's labels. */
 static json_t *make_labels(const json_t *dv, const json_t *spec)
 {
     const json_t *own = dc_json_at(dv, "metadata.labels");

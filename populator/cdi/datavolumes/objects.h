@@ -42,7 +42,7 @@ enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source);
 /*
  * Return the missing annotations that CDI's clients expect on a populated DataVolume: its
  * `clone_type` ("" if not cloned), and whether its PVC was restored with data. NULL if none are
- * missing or memory runs out.
+ * missing.
  */
 json_t *dc_dv_annotations_make(const json_t *dv, const json_t *claim, const char *clone_type);
 /*
@@ -68,14 +68,14 @@ int64_t dc_dv_retries(const json_t *claim);
 #define DC_DV_SOURCE_NAME_SIZE (DC_UID_SIZE + 12)
 const char *dc_dv_source_name(const json_t *dv, char ret[DC_DV_SOURCE_NAME_SIZE]);
 
-/*
- * Build the DataVolume's Import, Clone or Upload, or return NULL if out of memory. `origin` is
- * the source of a Clone.
- */
+/* Build the DataVolume's Import, Clone or Upload. `origin` is the source of a Clone. */
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
                           const struct dc_dv_defaults *defaults);
 
-/* Build the DataVolume's PVC, which references the source, or return NULL if out of memory. */
+/*
+ * Build the DataVolume's PVC, which references the source, or return NULL if its size is too
+ * large.
+ */
 json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults);
 
 /*
@@ -96,7 +96,7 @@ void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
 #define DC_DV_ANNOTATION_ORPHAN DC_PREFIX "added-orphan"
 /*
  * Return a merge patch that adds our finalizer, or one that replaces it with "orphan" before
- * Decant is uninstalled; see pvc_protection.c. NULL if out of memory.
+ * Decant is uninstalled; see pvc_protection.c.
  */
 json_t *dc_dv_make_finalizer_patch(const json_t *dv);
 json_t *dc_dv_make_orphan_patch(const json_t *dv);

@@ -96,10 +96,9 @@ json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume)
     const char *content = dc_json_str(dv, "spec.contentType");
     dc_autojson json_t *annotations = json_deep_copy(dc_json_at(dv, "metadata.annotations"));
 
-    if (!dc_json_put(annotations, DC_ANNOTATION_CDI_POPULATED_FOR, json_string(dc_name(dv))) ||
-        !dc_json_put(annotations, DC_ANNOTATION_CDI_CONTENT,
-                     json_string(content ? content : "kubevirt")))
-        return NULL;
+    (void)dc_json_put(annotations, DC_ANNOTATION_CDI_POPULATED_FOR, json_string(dc_name(dv)));
+    (void)dc_json_put(annotations, DC_ANNOTATION_CDI_CONTENT,
+                      json_string(content ? content : "kubevirt"));
     return dc_remove_prune_marks(dc_object_new(
         DC_KUBE_PVC, dc_namespace(dv), dc_name(dv),
         json_pack("{s{so* sO s[o]} so}", "metadata", "labels",

@@ -15,5 +15,5 @@
  * checkStaticVolume is not set.
  */
 const json_t *dc_dv_find_static_volume(struct dc_view *v, const json_t *dv);
-/* Build a PVC that binds to the static PV, or return NULL if out of memory. */
+/* Build a PVC that binds to the static PV. */
 json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume);

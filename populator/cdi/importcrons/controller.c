@@ -133,7 +133,6 @@ static void start_poll(const struct dc_view *v, const struct dc_ic_observation *
         dc_wake_in(out, POLL_SEEN_MS);
         return;
     }
-    /* If this allocation fails, the source is merely polled twice. */
     (void)dc_json_put(c->polls, s->source,
                       json_pack("{ss sI}", "cron", v->key, "ms", (json_int_t)v->now_ms));
     c->polled_ms = v->now_ms;
@@ -332,8 +331,6 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     (void)settings;
     c->polls = json_object();
-    if (!c->polls)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     return dc_metrics_add(dc_work_runtime(work)->metrics->all, &outdated, &c->outdated, err);
 }
 

@@ -345,7 +345,7 @@ size_t dc_ic_list_images(struct dc_view *v, const json_t *cron, size_t keep,
     most = DC_MIN(most, keep + DC_IC_SURPLUS_IMAGES);
     struct dc_ic_image *images = dc_view_alloc(v, most, sizeof *images);
     *ret = images;
-    for (size_t k = 0; images && k < DC_LEN(kinds); k++) {
+    for (size_t k = 0; k < DC_LEN(kinds); k++) {
         for (size_t i = 0; i < json_array_size(labelled[k]) && n < most; i++) {
             const char *name = dc_name(json_array_get(labelled[k], i));
             enum dc_kube_kind kind;

@@ -59,8 +59,10 @@ json_t *dc_ic_build_poll(const json_t *cron)
     const char *file = dc_json_annotation(cron, DC_ANNOTATION_CHECKSUM_FILE);
     char name[DC_IC_POLL_NAME_SIZE];
 
-    if (!model || (file && !dc_json_put(spec, "checksumFile", json_string(file))))
+    if (!model)
         return NULL;
+    if (file)
+        (void)dc_json_put(spec, "checksumFile", json_string(file));
     /* pullMethod: node needs a volume, and a poll has none. */
     (void)json_object_del(json_object_get(spec, "registry"), "pullMethod");
     return dc_object_new(DC_KUBE_IMPORT, dc_namespace(cron), dc_ic_poll_name(cron, name),
@@ -176,16 +178,16 @@ json_t *dc_ic_build_image(const json_t *cron, const char *name, const char *dige
         (dc_json_annotation(cron, DC_ANNOTATION_CHECKSUM_FILE) &&
          !dc_json_put(annotations, DC_ANNOTATION_CHECKSUM, json_string(digest))) ||
         !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(dc_name(cron))) ||
-        !dc_json_put(annotations, DC_ANNOTATION_CDI_IMMEDIATE, json_string("true")) ||
-        /*
-         * Adopt the image's PVC in case its DataVolume was deleted. The plan never gets here
-         * for a PVC without our label.
-         */
-        !dc_json_put(annotations, DC_DV_ANNOTATION_ADOPTION, json_string("true")) ||
         !dc_json_put(annotations, DC_IC_ANNOTATION_DIGEST, json_string(digest)) ||
-        !dc_json_put(annotations, DC_ANNOTATION_IMAGE_NAME, json_string(name)) ||
-        !dc_json_put(annotations, DC_IC_ANNOTATION_LAST_USE, json_string(now)))
+        !dc_json_put(annotations, DC_ANNOTATION_IMAGE_NAME, json_string(name)))
         return NULL;
+    (void)dc_json_put(annotations, DC_ANNOTATION_CDI_IMMEDIATE, json_string("true"));
+    /*
+     * Adopt the image's PVC in case its DataVolume was deleted. The plan never gets here for a
+     * PVC without our label.
+     */
+    (void)dc_json_put(annotations, DC_DV_ANNOTATION_ADOPTION, json_string("true"));
+    (void)dc_json_put(annotations, DC_IC_ANNOTATION_LAST_USE, json_string(now));
     return dc_remove_prune_marks(dc_object_new(
         DC_KUBE_DATAVOLUME, dc_namespace(cron), name,
         json_pack("{s{sO sO so*} sO}", "metadata", "labels", labels, "annotations", annotations,

@@ -36,7 +36,7 @@ const char *dc_ic_poll_name(const json_t *cron, char ret[DC_IC_POLL_NAME_SIZE]);
 json_t *dc_ic_build_poll(const json_t *cron);
 /*
  * Computes a key that is equal for polls that can share a result: a hash of the source, plus
- * the namespace if the source may reference objects in it. The key is "" if out of memory.
+ * the namespace if the source may reference objects in it.
  */
 void dc_ic_poll_key(const json_t *import, char ret[DC_DIGEST_TEXT]);
 /*
@@ -65,13 +65,13 @@ json_t *dc_ic_build_image(const json_t *cron, const char *name, const char *dige
 
 /*
  * Changes an image's DataVolume to clone `origin`, a PVC or VolumeSnapshot of the same version.
- * Takes ownership of `image` and returns it, or NULL if out of memory.
+ * Takes ownership of `image` and returns it, or NULL if the template is malformed.
  */
 json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin);
 
 /*
  * Sets the access mode that the StorageProfile (which may be NULL) requests for images. Takes
- * ownership of `image` and returns it, or NULL if out of memory.
+ * ownership of `image` and returns it, or NULL if the template is malformed.
  */
 json_t *dc_ic_apply_profile_access_mode(json_t *image, const json_t *profile);
 /* Returns the VolumeSnapshotClass for images, or "". */
@@ -101,7 +101,7 @@ enum dc_ic_permission { DC_IC_MAY_CLONE, DC_IC_MAY_RUN_PODS, DC_IC_PERMISSIONS }
  * NULL.
  */
 const char *dc_ic_foreign_namespace(const json_t *cron);
-/* Builds the SubjectAccessReview for one permission. Returns NULL if out of memory. */
+/* Builds the SubjectAccessReview for one permission. */
 json_t *dc_ic_build_access_review(const json_t *cron, enum dc_ic_permission right);
 /* Formats the message that says which permission the ServiceAccount lacks. */
 void dc_ic_describe_missing_permission(const json_t *cron, char *ret, size_t size);
@@ -109,6 +109,6 @@ void dc_ic_describe_missing_permission(const json_t *cron, char *ret, size_t siz
 /* Builds the merge patch that records a poll's result on the DataImportCron. */
 json_t *dc_ic_build_digest_patch(const char *digest, int64_t next_s);
 
-/* Builds the status. Returns NULL if out of memory. */
+/* Builds the status. Returns NULL if a message is not valid UTF-8. */
 json_t *dc_ic_build_status(const struct dc_ic_observed *o, const struct dc_ic_plan *plan,
                            const json_t *cron, const char *now);

@@ -75,9 +75,8 @@ static const char *shorten_url(const char *url)
 
 /*
  * Copy the settings that the PVC and DataVolume controllers read from the CDIConfig's status.
- * Returns false if out of memory.
  */
-static bool copy_settings(json_t *status, const json_t *cdi)
+static void copy_settings(json_t *status, const json_t *cdi)
 {
     static const struct {
         const char *from, *to;
@@ -92,22 +91,22 @@ static bool copy_settings(json_t *status, const json_t *cdi)
     for (size_t i = 0; i < DC_LEN(settings); i++) {
         json_t *value = dc_json_at(cdi, settings[i].from);
 
-        if (dc_is_set(value) && json_object_set(status, settings[i].to, value) != 0)
-            return false;
+        if (dc_is_set(value))
+            (void)json_object_set(status, settings[i].to, value);
     }
-    return true;
 }
 
 json_t *dc_cdi_config_make(const json_t *cdi, const json_t *classes, const char *upload_url)
 {
     json_t *spec = dc_json_at(cdi, "spec.config");
     const char *override = dc_json_str(spec, "uploadProxyURLOverride");
-    dc_autojson json_t *config =
+    json_t *config =
         json_pack("{so s{so ss*}}", "spec", spec ? json_incref(spec) : json_object(), "status",
                   "filesystemOverhead", make_overhead(spec, classes), "uploadProxyURL",
                   override && override[0] ? override : shorten_url(upload_url));
 
-    return copy_settings(json_object_get(config, "status"), cdi) ? dc_steal(config) : NULL;
+    copy_settings(json_object_get(config, "status"), cdi);
+    return config;
 }
 
 /* --- CDI --- */

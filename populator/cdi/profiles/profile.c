@@ -27,19 +27,18 @@ static const char *expand_access_mode(char letter)
 static json_t *make_claim_property_sets(const char *pairs,
                                         const struct dc_storage_traits *traits)
 {
-    dc_autojson json_t *sets = json_array();
+    json_t *sets = json_array();
 
     for (const char *m = pairs; m[0]; m += 2) {
         const unsigned possible = m[1] == 'b' ? traits->block_modes : traits->filesystem_modes;
 
         if (possible != 0 && !(possible & dc_parse_access_modes(expand_access_mode(m[0]))))
             continue;
-        if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes",
-                                                  expand_access_mode(m[0]), "volumeMode",
-                                                  m[1] == 'b' ? "Block" : "Filesystem")) != 0)
-            return NULL;
+        (void)json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes",
+                                                    expand_access_mode(m[0]), "volumeMode",
+                                                    m[1] == 'b' ? "Block" : "Filesystem"));
     }
-    return dc_steal(sets);
+    return sets;
 }
 
 static bool declares_access_modes(const json_t *object)

@@ -34,10 +34,7 @@ extern const struct dc_controller dc_profiles_controller; /* Takes no settings. 
 
 /* In the dc_profile_ functions and dc_clone_strategy(), `class` and `profile` may be NULL. */
 
-/*
- * Return the claimPropertySets in order of preference, as a new reference, or NULL if out of
- * memory.
- */
+/* Return the claimPropertySets in order of preference, as a new reference. */
 json_t *dc_profile_get_property_sets(const json_t *class, const json_t *csi_drivers,
                                      const json_t *profile);
 /*

@@ -29,7 +29,7 @@
  * is none.
  */
 const char *dc_dv_import_member(const json_t *dv);
-/* Build the spec of the DataVolume's Import, or return NULL if out of memory. */
+/* Build the spec of the DataVolume's Import. */
 json_t *dc_dv_import_spec_make(const json_t *dv);
 
 /*
@@ -87,5 +87,8 @@ bool dc_dv_preallocates(const json_t *dv, const struct dc_dv_defaults *defaults)
  * large as the PVC allows.
  */
 uint64_t dc_dv_disk_bytes(const json_t *dv, const struct dc_dv_defaults *defaults);
-/* Convert spec.storage to a PVC spec without a data source. Returns NULL if out of memory. */
+/*
+ * Convert spec.storage to a PVC spec without a data source. Returns NULL if the size is too
+ * large.
+ */
 json_t *dc_dv_storage_spec_make(const json_t *dv, const struct dc_dv_defaults *defaults);

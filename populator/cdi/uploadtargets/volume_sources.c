@@ -71,11 +71,11 @@ static bool is_unbound_with_cdi_source(const struct dc_runtime_config *config,
 static void create_source(const json_t *claim, const struct translation *t,
                           const json_t *original, const char *name, struct dc_outcome *out)
 {
-    dc_autojson json_t *source = dc_ut_source_make(claim, t->to, name, t->make_spec(original));
-    const bool noted = dc_json_put(json_object_get(source, "metadata"), "annotations",
-                                   json_pack("{ss}", ANNOTATION_ORIGINAL, dc_uid(original)));
+    json_t *source = dc_ut_source_make(claim, t->to, name, t->make_spec(original));
 
-    dc_create(out, t->to, noted ? dc_steal(source) : NULL);
+    (void)dc_json_put(json_object_get(source, "metadata"), "annotations",
+                      json_pack("{ss}", ANNOTATION_ORIGINAL, dc_uid(original)));
+    dc_create(out, t->to, source);
 }
 
 static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,

@@ -289,22 +289,12 @@ TEST(the_label_does_not_make_a_copy_an_image)
     scene_check(CRON, rows, DC_LEN(rows), check_ownership);
 }
 
-static void check_list_is_whole(struct scene *s)
-{
-    const struct dc_ic_image *images = NULL;
-
-    s->view->incomplete = false;
-    const size_t n = dc_ic_list_images(s->view, scene_get(s, "cron"), 1, &images);
-    assert_true(n == 1 || s->view->incomplete);
-}
-
 static void list_too_many(struct scene *s)
 {
     enum { KEEP = 100 };
     const struct dc_ic_image *images = NULL;
 
-    check_list_is_whole(s);
-    scene_fail_each_allocation(s, check_list_is_whole);
+    assert_int_equal(dc_ic_list_images(s->view, scene_get(s, "cron"), 1, &images), 1);
     for (int i = 0; i < KEEP + DC_IC_SURPLUS_IMAGES; i++)
         view_put_text(s->view, DC_KUBE_PVC,
                       "{'metadata':{'namespace':'n','name':'p%d','labels':{'%s':'cron'}}}", i,
