@@ -16,6 +16,7 @@
 
 #include "base/crypto/pem.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "kube/object.h"
 #include "runtime/crd_owner.h"
@@ -62,11 +63,11 @@ static int fail_tls(struct dc_err *err, const struct dc_velero_account *a, const
 
 static int make_context(const struct dc_velero_account *a, SSL_CTX **ret, struct dc_err *err)
 {
-    dc_autofree char *ca = dc_asprintf("%s/ca.crt", a->dir);
+    dc_autofree char *ca = dc_xasprintf("%s/ca.crt", a->dir);
     DC_AUTO(free_context_at) SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
 
-    if (!ctx || !ca)
-        return dc_fail(err, DC_NO_MEMORY, 0, "TLS");
+    if (!ctx)
+        return fail_tls(err, a, "set up TLS for");
     if (SSL_CTX_load_verify_file(ctx, ca) != 1) {
         ERR_clear_error();
         return dc_fail(err, DC_NOT_FOUND, 0, "%s has no certificates", ca);
@@ -88,7 +89,7 @@ static int connect_to(const struct dc_velero_account *a, SSL_CTX *ctx, BIO **ret
     DC_AUTO(free_chain_at) BIO *bio = BIO_new_ssl_connect(ctx);
 
     if (!bio)
-        return dc_fail(err, DC_NO_MEMORY, 0, "TLS");
+        return fail_tls(err, a, "set up TLS for");
     (void)BIO_set_conn_hostname(bio, a->host);
     (void)BIO_set_conn_port(bio, a->port);
     if (BIO_do_connect_retry(bio, TIMEOUT_S, -1) != 1)
@@ -104,11 +105,11 @@ static int connect_to(const struct dc_velero_account *a, SSL_CTX *ctx, BIO **ret
 /* Follows symbolic links, because a pod's token file is one. */
 static int read_token(const struct dc_velero_account *a, char **ret, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/token", a->dir);
-    dc_autofree char *token = calloc(1, TOKEN_MAX + 1);
-    dc_autoclose int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    dc_autofree char *path = dc_xasprintf("%s/token", a->dir);
+    dc_autofree char *token = dc_xcalloc(1, TOKEN_MAX + 1);
+    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    if (!token || fd < 0 || dc_file_read_at(fd, token, TOKEN_MAX, 0) == 0)
+    if (fd < 0 || dc_file_read_at(fd, token, TOKEN_MAX, 0) == 0)
         return dc_fail(err, DC_NOT_FOUND, 0, "%s contains no ServiceAccount token", a->dir);
     token[strcspn(token, "\r\n")] = '\0';
     *ret = dc_steal(token);
@@ -252,7 +253,7 @@ static int read_volumes(const struct dc_velero_account *account, struct dc_veler
         return -1;
     if (has_items(restored) &&
         json_array_extend(volumes, json_object_get(restored, "items")) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of PVs");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the API server's list of PVs has no items");
     f->volumes = json_incref(volumes);
     return 0;
 }

@@ -41,11 +41,11 @@ static void write_hclog_line(void *arg, enum dc_log_level level, const char *tex
     dc_autojson json_t *line = json_pack("{ss ss%}", "@level", levels[level], "@message",
                                          message, len > 0 ? len - 1 : 0);
     dc_autofree char *json = dc_json_text(line);
-    dc_autofree char *whole = json ? dc_asprintf("%s\n", json) : NULL;
-    if (whole) {
-        ssize_t ignored = write(STDERR_FILENO, whole, strlen(whole));
-        (void)ignored;
-    }
+    if (!json) /* The line is not valid UTF-8. */
+        return;
+    dc_autofree char *whole = dc_xasprintf("%s\n", json);
+    ssize_t ignored = write(STDERR_FILENO, whole, strlen(whole));
+    (void)ignored;
 }
 
 /*
@@ -135,24 +135,23 @@ static int run_plugin(char **argv)
     take_log_level(argv);
     if (!parent)
         parent = getenv("TMPDIR");
-    dc_autofree char *dir = dc_asprintf("%s/decant-velero-XXXXXX", parent ? parent : "/tmp");
-    if (!dir || !mkdtemp(dir)) {
+    dc_autofree char *dir = dc_xasprintf("%s/decant-velero-XXXXXX", parent ? parent : "/tmp");
+    if (!mkdtemp(dir)) {
         (void)fprintf(stderr,
                       "decant-velero: cannot create a directory for the socket in %s: %s\n",
                       parent ? parent : "/tmp", strerror(errno));
         return 1;
     }
-    dc_autofree char *endpoint = dc_asprintf("unix://%s/s", dir);
-    dc_autofree char *lock = dc_asprintf("%s/s.lock", dir);
+    dc_autofree char *endpoint = dc_xasprintf("unix://%s/s", dir);
+    dc_autofree char *lock = dc_xasprintf("%s/s.lock", dir);
 
     dc_block_stop_signals(&stop);
     dc_rpc_init();
-    int rc = endpoint && lock ? serve_on(endpoint, &plugin, &stop, &err)
-                              : dc_fail(&err, DC_NO_MEMORY, 0, "endpoint");
+    int rc = serve_on(endpoint, &plugin, &stop, &err);
     dc_rpc_exit();
     if (rc != 0)
         dc_log_err(DC_LOG_ERROR, "velero", "cannot run", &err, NULL);
-    (void)unlink(lock ? lock : "");
+    (void)unlink(lock);
     (void)rmdir(dir);
     return rc == 0 ? 0 : 1;
 }
@@ -167,11 +166,11 @@ static int report_fatal_error(const char *what)
 
 static int install_into(const char *dir)
 {
-    dc_autofree char *path = dc_asprintf("%s/decant-velero", dir);
+    dc_autofree char *path = dc_xasprintf("%s/decant-velero", dir);
     dc_autoclose int from = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
     ssize_t n;
 
-    if (!path || from < 0)
+    if (from < 0)
         return report_fatal_error("/proc/self/exe");
     dc_autoclose int to = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0755);
     if (to < 0)

@@ -13,13 +13,13 @@
 #include "kube/resource.h"
 #include "runtime/names.h"
 
-static bool add_object(json_t *list, const char *group, const char *resource, const char *ns,
+static void add_object(json_t *list, const char *group, const char *resource, const char *ns,
                        const char *name)
 {
     if (!name || !name[0])
-        return true;
-    return json_array_append_new(list, json_pack("{ss ss ss ss}", "group", group, "resource",
-                                                 resource, "namespace", ns, "name", name)) == 0;
+        return;
+    (void)json_array_append_new(list, json_pack("{ss ss ss ss}", "group", group, "resource",
+                                                resource, "namespace", ns, "name", name));
 }
 
 static const char *get_namespace(const json_t *object)
@@ -76,29 +76,29 @@ const struct dc_kube_resource *dc_velero_source_resource(const json_t *claim)
     return NULL;
 }
 
-static bool add_pvc_dependencies(const json_t *claim, json_t *list)
+static void add_pvc_dependencies(const json_t *claim, json_t *list)
 {
     const struct dc_kube_resource *r = dc_velero_source_resource(claim);
     const char *name = dc_json_text_or_empty(claim, "spec.dataSourceRef.name");
     const char *ns = dc_json_str(claim, "spec.dataSourceRef.namespace");
 
     if (!dc_velero_is_ours(claim))
-        return true;
-    return add_object(list, "cdi.kubevirt.io", "datavolumes", get_namespace(claim),
-                      dc_velero_datavolume_of(claim)) &&
-           (!r || dc_velero_is_temporary_source(name) ||
-            add_object(list, r->group, r->plural, ns ? ns : get_namespace(claim), name));
+        return;
+    add_object(list, "cdi.kubevirt.io", "datavolumes", get_namespace(claim),
+               dc_velero_datavolume_of(claim));
+    if (r && !dc_velero_is_temporary_source(name))
+        add_object(list, r->group, r->plural, ns ? ns : get_namespace(claim), name);
 }
 
-static bool add_datavolume_dependencies(const json_t *dv, json_t *list)
+static void add_datavolume_dependencies(const json_t *dv, json_t *list)
 {
-    return add_object(list, "", "persistentvolumeclaims", get_namespace(dv),
-                      dc_json_str(dv, "metadata.name"));
+    add_object(list, "", "persistentvolumeclaims", get_namespace(dv),
+               dc_json_str(dv, "metadata.name"));
 }
 
 /* --- Sources --- */
 
-static bool add_source_dependencies(const json_t *spec, const char *ns, json_t *list)
+static void add_source_dependencies(const json_t *spec, const char *ns, json_t *list)
 {
     const char *kind;
     const json_t *source, *name;
@@ -106,44 +106,39 @@ static bool add_source_dependencies(const json_t *spec, const char *ns, json_t *
 
     /* Visit every spec field. Those that are not sources have none of these references. */
     json_object_foreach ((json_t *)spec, kind, source) {
-        if (!add_object(list, "", "secrets", ns, dc_json_str(source, "secretRef")) ||
-            !add_object(list, "", "serviceaccounts", ns,
-                        dc_json_str(source, "serviceAccountName")) ||
-            !add_object(list, "", "configmaps", ns, dc_json_str(source, "certConfigMap")))
-            return false;
+        add_object(list, "", "secrets", ns, dc_json_str(source, "secretRef"));
+        add_object(list, "", "serviceaccounts", ns, dc_json_str(source, "serviceAccountName"));
+        add_object(list, "", "configmaps", ns, dc_json_str(source, "certConfigMap"));
         json_array_foreach (json_object_get(source, "secretExtraHeaders"), i, name)
-            if (!add_object(list, "", "secrets", ns, json_string_value(name)))
-                return false;
+            add_object(list, "", "secrets", ns, json_string_value(name));
     }
-    return true;
 }
 
-static bool add_import_dependencies(const json_t *import, json_t *list)
+static void add_import_dependencies(const json_t *import, json_t *list)
 {
     const json_t *directory;
     size_t i;
 
     json_array_foreach (dc_json_at(import, "spec.folders"), i, directory)
-        if (!add_source_dependencies(directory, get_namespace(import), list))
-            return false;
-    return add_source_dependencies(dc_json_at(import, "spec"), get_namespace(import), list);
+        add_source_dependencies(directory, get_namespace(import), list);
+    add_source_dependencies(dc_json_at(import, "spec"), get_namespace(import), list);
 }
 
-static bool add_clone_dependencies(const json_t *clone, json_t *list)
+static void add_clone_dependencies(const json_t *clone, json_t *list)
 {
     bool snapshot = dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot");
     const char *ns = dc_json_str(clone, "spec.source.namespace");
 
-    return add_object(list, snapshot ? DC_SNAPSHOT_GROUP : "",
-                      snapshot ? "volumesnapshots" : "persistentvolumeclaims",
-                      ns ? ns : get_namespace(clone), dc_json_str(clone, "spec.source.name"));
+    add_object(list, snapshot ? DC_SNAPSHOT_GROUP : "",
+               snapshot ? "volumesnapshots" : "persistentvolumeclaims",
+               ns ? ns : get_namespace(clone), dc_json_str(clone, "spec.source.name"));
 }
 
 json_t *dc_velero_list_related(const json_t *object)
 {
     static const struct {
         const char *group, *kind;
-        bool (*add)(const json_t *object, json_t *list);
+        void (*add)(const json_t *object, json_t *list);
     } kinds[] = {
         {"", "PersistentVolumeClaim", add_pvc_dependencies},
         {"cdi.kubevirt.io/", "DataVolume", add_datavolume_dependencies},
@@ -152,13 +147,10 @@ json_t *dc_velero_list_related(const json_t *object)
     };
     const char *version = dc_json_text_or_empty(object, "apiVersion");
     json_t *list = json_array();
-    bool ok = list != NULL;
 
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         if (dc_json_text_is(object, "kind", kinds[i].kind) &&
             strncmp(version, kinds[i].group, strlen(kinds[i].group)) == 0)
-            ok = ok && kinds[i].add(object, list);
-    if (!ok)
-        json_decref(list);
-    return ok ? list : NULL;
+            kinds[i].add(object, list);
+    return list;
 }

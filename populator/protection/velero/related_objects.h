@@ -12,7 +12,7 @@
 /*
  * Lists the objects needed to populate or use this one, such as a PVC's source or an Import's
  * Secrets, as {"group", "resource", "namespace", "name"}. The array is empty for objects
- * unrelated to Decant. Returns NULL if out of memory.
+ * unrelated to Decant.
  */
 json_t *dc_velero_list_related(const json_t *object);
 /* Returns the kind of the PVC's source, or NULL unless Decant can populate from it. */

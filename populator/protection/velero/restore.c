@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "kube/object.h"
 #include "runtime/storage/claim_selector.h"
@@ -36,10 +37,7 @@ static bool set_annotation(json_t *claim, const char *key, const char *value)
 {
     json_t *metadata = json_object_get(claim, "metadata");
 
-    if (!json_object_get(metadata, "annotations") &&
-        json_object_set_new(metadata, "annotations", json_object()) != 0)
-        return false;
-    return dc_json_put(json_object_get(metadata, "annotations"), key, json_string(value));
+    return dc_json_put(dc_json_object_at(metadata, "annotations"), key, json_string(value));
 }
 
 bool dc_velero_save_source(json_t *claim, const json_t *live)
@@ -156,10 +154,10 @@ static bool prepare_binding(json_t *claim, const json_t *from_backup)
 
 static bool annotate_snapshot(json_t *claim)
 {
-    dc_autofree char *from = dc_asprintf(DC_RECOVER_SNAPSHOT "%s",
-                                         dc_json_text_or_empty(claim, "spec.dataSource.name"));
+    dc_autofree char *from = dc_xasprintf(DC_RECOVER_SNAPSHOT "%s",
+                                          dc_json_text_or_empty(claim, "spec.dataSource.name"));
 
-    return from && set_annotation(claim, DC_ANNOTATION_RECOVER_FROM, from);
+    return set_annotation(claim, DC_ANNOTATION_RECOVER_FROM, from);
 }
 
 static bool set_data_origin(json_t *claim, const json_t *from_backup,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
@@ -58,19 +59,16 @@ static int list_plugins(void *service, struct dc_rpc_call *call, const ProtobufC
     const struct dc_velero_plugin *p = service;
     Generated__ListPluginsResponse *r = (Generated__ListPluginsResponse *)reply;
 
-    (void)call, (void)req;
-    if (dc_msg_list(DC_LEN(actions), &r->plugins, err) != 0)
-        return -1;
+    (void)call, (void)req, (void)err;
+    r->plugins = dc_xcalloc(DC_LEN(actions), sizeof(Generated__PluginIdentifier *));
     for (size_t i = 0; i < DC_LEN(actions); i++) {
-        Generated__PluginIdentifier *id = dc_msg_new(&generated__plugin_identifier__descriptor);
+        Generated__PluginIdentifier *id =
+            dc_xcheck(dc_msg_new(&generated__plugin_identifier__descriptor));
 
-        if (!id)
-            return dc_fail(err, DC_NO_MEMORY, 0, "list of plugins");
         r->plugins[r->n_plugins++] = id;
-        if (dc_msg_text(&id->command, p->command, err) != 0 ||
-            dc_msg_text(&id->kind, actions[i][0], err) != 0 ||
-            dc_msg_text(&id->name, actions[i][1], err) != 0)
-            return -1;
+        id->command = dc_xstrdup(p->command);
+        id->kind = dc_xstrdup(actions[i][0]);
+        id->name = dc_xstrdup(actions[i][1]);
     }
     return 0;
 }
@@ -78,9 +76,7 @@ static int list_plugins(void *service, struct dc_rpc_call *call, const ProtobufC
 static int select_resources(const char *const *resources, size_t n,
                             Generated__ResourceSelector **ret, struct dc_err *err)
 {
-    *ret = dc_msg_new(&generated__resource_selector__descriptor);
-    if (!*ret)
-        return dc_fail(err, DC_NO_MEMORY, 0, "selector");
+    *ret = dc_xcheck(dc_msg_new(&generated__resource_selector__descriptor));
     return dc_msg_texts(resources, n, &(*ret)->n_includedresources, &(*ret)->includedresources,
                         err);
 }
@@ -95,58 +91,42 @@ static int parse_object(const ProtobufCBinaryData *bytes, const char *what, json
     return 0;
 }
 
-static int copy_bytes(const void *data, size_t len, ProtobufCBinaryData *ret,
-                      struct dc_err *err)
+static void copy_bytes(const void *data, size_t len, ProtobufCBinaryData *ret)
 {
-    ret->data = malloc(len + 1);
-    if (!ret->data)
-        return dc_fail(err, DC_NO_MEMORY, 0, "object");
-    memcpy(ret->data, data, len);
+    ret->data = memcpy(dc_xmalloc(len), data, len);
     ret->len = len;
-    return 0;
 }
 
-static int put_object(const json_t *object, ProtobufCBinaryData *ret, struct dc_err *err)
+static void put_object(const json_t *object, ProtobufCBinaryData *ret)
 {
-    dc_autofree char *text = dc_json_text(object);
+    char *text = dc_json_text(object);
 
-    if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "object");
-    return copy_bytes(text, strlen(text), ret, err);
+    *ret = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
 }
 
-static int add_identifier(const json_t *object, Generated__ResourceIdentifier **ret,
-                          struct dc_err *err)
+static int fail_malformed(const json_t *object, struct dc_err *err)
 {
-    *ret = dc_msg_new(&generated__resource_identifier__descriptor);
-    if (!*ret)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of objects");
-    if (dc_msg_text(&(*ret)->group, dc_json_str(object, "group"), err) != 0 ||
-        dc_msg_text(&(*ret)->resource, dc_json_str(object, "resource"), err) != 0 ||
-        dc_msg_text(&(*ret)->namespace_, dc_json_str(object, "namespace"), err) != 0)
-        return -1;
-    return dc_msg_text(&(*ret)->name, dc_json_str(object, "name"), err);
+    return dc_fail(err, DC_BAD_INPUT, 0, "%s %s has malformed metadata or a malformed spec",
+                   dc_json_text_or_empty(object, "kind"), dc_name(object));
 }
 
-/*
- * Converts the result of dc_velero_list_related() to protobuf. A NULL list means out of memory.
- */
-static int put_identifiers(const json_t *list, size_t *n, Generated__ResourceIdentifier ***ret,
-                           struct dc_err *err)
+/* Converts the result of dc_velero_list_related() to protobuf. */
+static void put_identifiers(const json_t *list, size_t *n, Generated__ResourceIdentifier ***ret)
 {
     const json_t *object;
     size_t i;
 
-    if (!list)
-        return dc_fail(err, DC_NO_MEMORY, 0, "list of objects");
-    if (json_array_size(list) == 0)
-        return 0;
-    if (dc_msg_list(json_array_size(list), ret, err) != 0)
-        return -1;
-    json_array_foreach (list, i, object)
-        if (add_identifier(object, &(*ret)[(*n)++], err) != 0)
-            return -1;
-    return 0;
+    *ret = dc_xcalloc(json_array_size(list), sizeof(Generated__ResourceIdentifier *));
+    json_array_foreach (list, i, object) {
+        Generated__ResourceIdentifier *id =
+            dc_xcheck(dc_msg_new(&generated__resource_identifier__descriptor));
+
+        (*ret)[(*n)++] = id;
+        id->group = dc_xstrdup(dc_json_text_or_empty(object, "group"));
+        id->resource = dc_xstrdup(dc_json_text_or_empty(object, "resource"));
+        id->namespace_ = dc_xstrdup(dc_json_text_or_empty(object, "namespace"));
+        id->name = dc_xstrdup(dc_json_text_or_empty(object, "name"));
+    }
 }
 
 static void log_object(enum dc_log_level level, const char *msg, const json_t *object,
@@ -186,7 +166,7 @@ static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t 
         return 0;
     }
     if (*ret && dc_velero_is_ours(*ret) && !dc_velero_save_source(object, *ret))
-        return dc_fail(err, DC_NO_MEMORY, 0, "claim");
+        return fail_malformed(object, err);
     return 0;
 }
 
@@ -227,12 +207,14 @@ static int backup_object(void *service, struct dc_rpc_call *call, const Protobuf
         log_object(DC_LOG_WARN, "backed up without the data of its source", object,
                    "it is bound to a volume that was not populated");
     if (unfilled && !dc_velero_annotate_unpopulated(object))
-        return dc_fail(err, DC_NO_MEMORY, 0, "claim");
+        return fail_malformed(object, err);
     dc_autojson json_t *related = dc_velero_list_related(live ? live : object);
-    if (put_identifiers(related, &r->n_additionalitems, &r->additionalitems, err) != 0)
-        return -1;
-    return live || unfilled ? put_object(object, &r->item, err)
-                            : copy_bytes(q->item.data, q->item.len, &r->item, err);
+    put_identifiers(related, &r->n_additionalitems, &r->additionalitems);
+    if (live || unfilled)
+        put_object(object, &r->item);
+    else
+        copy_bytes(q->item.data, q->item.len, &r->item);
+    return 0;
 }
 
 static int block_applies_to(void *service, struct dc_rpc_call *call,
@@ -259,7 +241,8 @@ static int get_related_items(void *service, struct dc_rpc_call *call,
     if (parse_object(&q->item, "item", &object, err) != 0)
         return -1;
     dc_autojson json_t *related = dc_velero_list_related(object);
-    return put_identifiers(related, &r->n_relateditems, &r->relateditems, err);
+    put_identifiers(related, &r->n_relateditems, &r->relateditems);
+    return 0;
 }
 
 /* --- Restore --- */
@@ -331,14 +314,14 @@ static int restore_claim(struct dc_velero_plugin *p, json_t *claim, const json_t
     log_object(r->skiprestore || plan.verdict == DC_VELERO_FILL ? DC_LOG_WARN : DC_LOG_INFO,
                r->skiprestore ? "not restored" : "restored", from_backup, plan.why);
     if (!dc_velero_change_claim(claim, from_backup, plan.verdict))
-        return dc_fail(err, DC_NO_MEMORY, 0, "claim");
+        return fail_malformed(claim, err);
     if (plan.verdict == DC_VELERO_FILL) {
         dc_autojson json_t *needed = dc_velero_list_related(from_backup);
 
-        if (put_identifiers(needed, &r->n_additionalitems, &r->additionalitems, err) != 0)
-            return -1;
+        put_identifiers(needed, &r->n_additionalitems, &r->additionalitems);
     }
-    return put_object(claim, &r->item, err);
+    put_object(claim, &r->item);
+    return 0;
 }
 
 static int restore_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
@@ -358,23 +341,28 @@ static int restore_object(void *service, struct dc_rpc_call *call, const Protobu
     dc_velero_restore_source(object, from_backup);
     if (dc_velero_is_ours(from_backup))
         return restore_claim(service, object, from_backup, restore, r, err);
-    if (dc_json_text_is(object, "kind", "DataVolume"))
-        return dc_velero_change_datavolume(object, from_backup,
-                                           has_failed_claim(service, from_backup, restore))
-                   ? put_object(object, &r->item, err)
-                   : dc_fail(err, DC_NO_MEMORY, 0, "DataVolume");
+    if (dc_json_text_is(object, "kind", "DataVolume")) {
+        if (!dc_velero_change_datavolume(object, from_backup,
+                                         has_failed_claim(service, from_backup, restore)))
+            return fail_malformed(object, err);
+        put_object(object, &r->item);
+        return 0;
+    }
 
     struct dc_velero_plan plan = dc_velero_plan_object(from_backup);
     r->skiprestore = plan.verdict == DC_VELERO_SKIP;
-    if (!r->skiprestore)
-        return copy_bytes(q->item.data, q->item.len, &r->item, err);
+    if (!r->skiprestore) {
+        copy_bytes(q->item.data, q->item.len, &r->item);
+        return 0;
+    }
     log_object(DC_LOG_INFO, "not restored", from_backup, plan.why);
     /*
      * Velero needs an object even when skipping it. Drop the spec, because a WorkloadSnapshot
      * may exceed the response limit.
      */
     (void)json_object_del(object, "spec");
-    return put_object(object, &r->item, err);
+    put_object(object, &r->item);
+    return 0;
 }
 
 /* --- The plugin itself --- */
