@@ -23,18 +23,17 @@ struct vmexport_state {
 
 static json_t *make_export(const json_t *vmexport, const char *name)
 {
-    dc_autojson json_t *export =
+    json_t *export =
         dc_object_new(DC_KUBE_VOLUMEEXPORT, dc_namespace(vmexport), name,
                       json_pack("{sO}", "spec", json_object_get(vmexport, "spec")));
     json_t *metadata = json_object_get(export, "metadata");
 
-    return dc_json_put(metadata, "labels",
-                       json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                                 LABEL_UID, dc_uid(vmexport))) &&
-                   dc_json_append(metadata, "ownerReferences",
-                                  dc_owner_ref(DC_KUBE_VMEXPORT, vmexport, false))
-               ? dc_steal(export)
-               : NULL;
+    (void)dc_json_put(metadata, "labels",
+                      json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                                LABEL_UID, dc_uid(vmexport)));
+    (void)dc_json_append(metadata, "ownerReferences",
+                         dc_owner_ref(DC_KUBE_VMEXPORT, vmexport, false));
+    return export;
 }
 
 /* Copies the status fields that both kinds have. */
