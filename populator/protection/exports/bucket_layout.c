@@ -12,6 +12,7 @@
 #include "age/age.h"
 #include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "base/time/duration.h"
 #include "chain/names.h"
@@ -104,10 +105,9 @@ json_t *dc_ex_object_destination(const json_t *destination, const char *name)
 static json_t *build_volume_destination(const json_t *export, const char *volume,
                                         const char *ending)
 {
-    dc_autojson json_t *name = json_sprintf("%s%s", volume, ending);
+    dc_autofree char *name = dc_xasprintf("%s%s", volume, ending);
 
-    return name ? dc_ex_object_destination(dc_ex_destination(export), json_string_value(name))
-                : NULL;
+    return dc_ex_object_destination(dc_ex_destination(export), name);
 }
 
 json_t *dc_ex_index_destination(const json_t *export, const char *volume)
@@ -154,26 +154,24 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
                                                               : DC_CHAIN_CHANGES,
                                    DC_BACKUP_ETAGS, DC_CHAIN_TABLE};
     const bool all = which == DC_EX_ALL_OBJECTS;
-    dc_autojson json_t *names = all || !dc_ex_is_all_stored(export)
-                                    ? json_pack("[s]", dc_ex_manifests_name(export))
-                                    : json_array();
+    json_t *names = all || !dc_ex_is_all_stored(export)
+                        ? json_pack("[s]", dc_ex_manifests_name(export))
+                        : json_array();
     const json_t *server;
     size_t i;
 
     /* An existing unencrypted backup without an owner marker is also a conflict. */
-    if (!all && dc_ex_is_encrypted(export) &&
-        json_array_append_new(names, json_string(DC_BACKUP_MANIFESTS)) != 0)
-        return NULL;
+    if (!all && dc_ex_is_encrypted(export))
+        (void)json_array_append_new(names, json_string(DC_BACKUP_MANIFESTS));
     json_array_foreach (dc_json_at(export, "status.servers"), i, server) {
         const char *volume = dc_json_text_or_empty(server, "volume");
 
         if (!all && dc_json_int(server, "generation") > 0)
             continue;
         for (size_t k = 0; k < DC_LEN(endings); k++)
-            if (json_array_append_new(names, json_sprintf("%s%s", volume, endings[k])) != 0)
-                return NULL;
+            (void)json_array_append_new(names, json_sprintf("%s%s", volume, endings[k]));
     }
-    return dc_steal(names);
+    return names;
 }
 
 /* --- Progress --- */

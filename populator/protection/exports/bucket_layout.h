@@ -48,7 +48,8 @@ const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX
 const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 
 /*
- * Returns a copy of `destination` with "/name" appended to its URL, or NULL if out of memory.
+ * Returns a copy of `destination` with "/name" appended to its URL, or NULL if it is not a
+ * bucket or `name` is not valid UTF-8.
  */
 json_t *dc_ex_object_destination(const json_t *destination, const char *name);
 /*

@@ -37,7 +37,6 @@ struct measurement {
     struct dc_view *view;
     json_t *index;
     int64_t now_s;
-    bool out_of_memory;
 };
 
 int dc_coverage_metrics_init(struct dc_coverage_metrics *m, struct dc_metrics *all,
@@ -57,7 +56,7 @@ static void index_export(void *arg, const json_t *export)
     const json_t *source = dc_view_get(&v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export),
                                        dc_json_str(export, "spec.source.name"));
 
-    m->out_of_memory |= !dc_index_backups(m->index, export, source);
+    (void)dc_index_backups(m->index, export, source);
 }
 
 static void measure_claim(void *arg, const json_t *claim)
@@ -94,6 +93,5 @@ void dc_measure_coverage(struct dc_coverage_metrics *m, struct dc_work *work)
     if (!dc_work_is_active(work))
         return;
     dc_view_each(&v, DC_KUBE_VOLUMEEXPORT, index_export, &measurement);
-    if (!measurement.out_of_memory)
-        dc_view_each(&v, DC_KUBE_PVC, measure_claim, &measurement);
+    dc_view_each(&v, DC_KUBE_PVC, measure_claim, &measurement);
 }

@@ -70,13 +70,6 @@ static void add_fields(struct scene *s, json_t *object)
     }
 }
 
-static void check_list_is_whole(struct scene *s)
-{
-    dc_autojson json_t *status = build_status(s);
-
-    assert_true(!status || json_array_size(json_object_get(status, "snapshots")) == 2);
-}
-
 static void describe_status(struct scene *s)
 {
     dc_autojson json_t *status = build_status(s);
@@ -85,8 +78,6 @@ static void describe_status(struct scene *s)
     add_fields(s, json_array_get(json_object_get(status, "snapshots"), 1));
     add_fields(s, status);
     scene_add(s, dc_ex_is_bucket_status_stored(scene_get(s, "e"), status), "unchanged");
-    if (dc_json_at(s->objects, "b"))
-        scene_fail_each_allocation(s, check_list_is_whole);
 }
 
 #define DRILLED BACKUP "suspect=true " BACKUP "drillTime=" AT(01)

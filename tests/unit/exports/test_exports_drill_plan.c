@@ -115,6 +115,8 @@ static void advance(struct scene *s)
 
     COPY_TEXT(m.backup, "memory.backup");
     COPY_TEXT(m.obstacle, "memory.obstacle");
+    if (dc_json_bool(facts, "memory.is_cut"))
+        m.obstacle[strlen(m.obstacle) - 1] = '\0';
     COPY_TEXT(m.failure.reason, "memory.failure");
     COPY_TEXT(m.failure.text, "memory.failure");
     s->view->wall_ms = dc_json_int(facts, "now") * 1000;
@@ -125,6 +127,10 @@ static void advance(struct scene *s)
     }
     dc_set_status(&s->out, json_pack("{sO}", "snapshots", d.list));
     dc_ex_drill_advance(&d, &s->out);
+    if (s->out.incomplete) {
+        scene_add(s, true, "discarded");
+        return;
+    }
     dc_ex_drill_report(&d, &s->out);
     if (dc_json_bool(facts, "timer"))
         dc_ex_drill_set_timer(&d, &s->out);
@@ -247,6 +253,8 @@ TEST(only_a_restore_of_every_volume_is_a_success)
         {"a volume is damaged", PROVEN "volume=damaged says='volume data: damaged'", DAMAGED},
         {"the manifests are damaged", "memory.obstacle=x memory.is_damage=true", DAMAGED},
         {"the manifests cannot be used", "memory.obstacle=x", UNDECIDED},
+        {"the reason is cut inside a character", "memory.obstacle=\u00e9 memory.is_cut=true",
+         "discarded"},
         {"a volume fails", "volume=failed says='volume data: failed'", UNDECIDED},
         {"a third failure", "volume=failed " FAILED,
          "False/DrillFailed failures=3 retry=18000 b:tried DrillFailed"},

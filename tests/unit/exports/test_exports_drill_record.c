@@ -15,14 +15,6 @@
 #define AT(second)   "=1970-01-01T00:00:0" #second "Z "
 #define ACKNOWLEDGED "spec.drill.acknowledgedDamage="
 
-static long allocations_left;
-
-/* Fails one of jansson's allocations. */
-static void *allocate_or_fail(size_t size)
-{
-    return allocations_left-- == 0 ? NULL : malloc(size);
-}
-
 static bool change_list(const struct scene *s, json_t *list)
 {
     static const char *const verdicts[] = {[DC_EX_UNDECIDED] = "undecided",
@@ -32,22 +24,10 @@ static bool change_list(const struct scene *s, json_t *list)
     for (enum dc_ex_drill_outcome v = 0; v < DC_LEN(verdicts); v++)
         if (dc_json_str(s->objects, verdicts[v]))
             return dc_ex_record_drill_outcome(list, dc_json_str(s->objects, verdicts[v]), v,
-                                              "why", 5);
-    return dc_ex_inherit_suspicion(list);
-}
-
-static void check_allocation_failures(const struct scene *s, const json_t *expected)
-{
-    allocations_left = -1;
-    for (long nth = 0; allocations_left < 0; nth++) {
-        dc_autojson json_t *list = json_copy(dc_json_at(s->objects, "l"));
-
-        allocations_left = nth;
-        json_set_alloc_funcs(allocate_or_fail, free);
-        const bool succeeded = change_list(s, list);
-        json_set_alloc_funcs(malloc, free);
-        assert_true(!succeeded || json_equal(list, expected));
-    }
+                                              dc_json_bool(s->objects, "cut") ? "\xc3" : "why",
+                                              5);
+    dc_ex_inherit_suspicion(list);
+    return true;
 }
 
 static void describe_list(struct scene *s)
@@ -57,7 +37,7 @@ static void describe_list(struct scene *s)
     size_t i;
 
     scene_add(s, !change_list(s, list), "failure");
-    check_allocation_failures(s, list);
+
     json_array_foreach (list, i, entry) {
         const char *name = dc_json_str(entry, "name");
 
@@ -77,8 +57,12 @@ TEST(damage_makes_its_whole_chain_suspect)
          "a:suspect b:drilled=5 b:damaged"},
         {"the chain's base is missing", "damaged=b l.0.changesSince=z",
          "a:suspect b:drilled=5 b:damaged"},
+        {"the only chain lacks its base",
+         "damaged=b l=[{'name':'a','changesSince':'z'},{'name':'b','changesSince':'a'}]",
+         "a:suspect b:drilled=5 b:damaged new-chain"},
         {"the middle of the current chain is damaged", "damaged=d",
          "c:suspect d:drilled=5 d:damaged e:suspect new-chain"},
+        {"the cause is not valid UTF-8", "damaged=b cut=true", "failure b:drilled=5"},
         {"damage that was known already", "damaged=a l.0.damage=x", "a:drilled=5 a:damaged"},
         {"a restore clears only that backup",
          "restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true",

@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "exports/backups/lock_renewal.h"
-#include "lib/fault.h"
 #include "runtime/schedule/schedule.h"
 
 #define AT(hour)  "1970-01-01T" #hour ":00:00Z "
@@ -28,12 +27,7 @@ static void advance(struct scene *s)
     (void)snprintf(r.asked.name, sizeof r.asked.name, "%s",
                    dc_json_text_or_empty(s->objects, "asked"));
     s->view->wall_ms = dc_json_int(s->objects, "now") * HOUR * 1000;
-    json_set_alloc_funcs(malloc, free);
-    if (dc_json_bool(s->objects, "out_of_memory"))
-        t_fault_arm(0);
-    const bool succeeded = dc_ex_renewal_advance(s->view, scene_get(s, "e"), &r, list);
-    (void)t_fault_disarm();
-    scene_add(s, !succeeded, "failure");
+    dc_ex_renewal_advance(s->view, scene_get(s, "e"), &r, list);
     scene_add(s, r.due.name[0], "%s until %d", r.due.name, (int)(r.due.until_s / HOUR));
     scene_add(s, r.done.name[0], "a=%d",
               (int)(dc_time_s(json_array_get(list, 0), "lockedUntil") / HOUR));
@@ -55,9 +49,7 @@ TEST(a_base_is_locked_before_its_dependants)
         {"all are locked", LOCKED(0) LOCKED(1) LOCKED(2), "healthy"},
         {"a renewal is recorded", "done=a", "b until 7 a=7"},
         {"a later lock is not shortened", "done=a list.0.lockedUntil=" AT(08), "b until 7 a=8"},
-        {"out of memory while recording", "done=a out_of_memory=true", "failure a=0"},
-        {"out of memory with nothing to record", "done=a out_of_memory=true " LOCKED(0),
-         "b until 7 a=7"},
+        {"the lock is recorded already", "done=a " LOCKED(0), "b until 7 a=7"},
     };
 
     scene_check(EXPORT, rows, DC_LEN(rows), advance);

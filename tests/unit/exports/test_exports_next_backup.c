@@ -40,13 +40,6 @@ TEST(only_an_export_of_a_schedule_has_retention)
                 describe_export);
 }
 
-static void build_child(struct scene *s)
-{
-    dc_autojson json_t *child = dc_ex_build_child_export(scene_get(s, "e"), DAY(5));
-
-    assert_true(!child || dc_json_text_is(child, "spec.destination.s3.url", "s3://b/" DAY(5)));
-}
-
 static void describe_base(struct scene *s)
 {
     dc_autojson json_t *child = dc_ex_build_child_export(scene_get(s, "e"), DAY(5));
@@ -54,7 +47,6 @@ static void describe_base(struct scene *s)
 
     assert_string_equal(dc_name(child), "e-19700105-000000");
     scene_add(s, true, "%s", base ? base : "full");
-    scene_fail_each_allocation(s, build_child);
 }
 
 #define CHAIN \
@@ -97,14 +89,6 @@ TEST(only_a_short_and_trusted_chain_is_continued)
     scene_check(EXPORT CHAIN, rows, DC_LEN(rows), describe_base);
 }
 
-static void add_backup(struct scene *s)
-{
-    dc_autojson json_t *list = json_array();
-
-    if (dc_ex_add_stored_backup(scene_get(s, "e"), scene_get(s, "c"), list))
-        assert_true(list && json_array_size(list) == dc_ex_has_stored(scene_get(s, "c")));
-}
-
 static void describe_child(struct scene *s)
 {
     const json_t *export = scene_get(s, "e"), *child = dc_ex_find_child(s->view, export);
@@ -113,12 +97,11 @@ static void describe_child(struct scene *s)
 
     scene_add(s, child, "present");
     scene_add(s, true, "of:%s", dc_uid(dc_ex_find_owner(s->view, scene_get(s, "c"))));
-    assert_true(dc_ex_add_stored_backup(export, child, list));
+    dc_ex_add_stored_backup(export, child, list);
     json_array_foreach (list, i, entry)
         scene_add(s, true, "listed:%zu%s",
                   json_array_size(json_object_get(entry, "lastCopyOf")),
                   dc_json_text_or_empty(entry, "leftOut"));
-    scene_fail_each_allocation(s, add_backup);
 }
 
 #define CHILD                                                        \
@@ -173,7 +156,7 @@ TEST(a_full_list_keeps_its_first_held_backups)
         assert_int_equal(json_array_append_new(list, json_pack("{si ss*}", "i", i, "hold",
                                                                i > 0 ? "Marked" : NULL)),
                          0);
-    assert_true(dc_ex_add_stored_backup(NULL, NULL, list));
+    dc_ex_add_stored_backup(NULL, NULL, list);
     assert_int_equal(json_array_size(list), DC_EX_LISTED_MAX);
     assert_int_equal(dc_json_int(json_array_get(list, 99), "i"), 100);
     assert_int_equal(dc_json_int(json_array_get(list, 100), "i"), 102);

@@ -176,7 +176,7 @@ static void observe_copy(struct scene *s)
     struct dc_ex_memories memories = {0};
 
     s->view->context = &context;
-    assert_true(dc_ex_observe(s->view, scene_get(s, "e"), &memories, &x, &s->out));
+    dc_ex_observe(s->view, scene_get(s, "e"), &memories, &x);
     SCENE_FLAG(s, x.volumes->observed, bound);
     SCENE_FLAG(s, x.volumes->observed, has_own_copy);
     scene_add(s, strstr(x.volumes->unsupported, "not populated"), "refused");

@@ -33,10 +33,10 @@ static bool reconcile(struct scene *s)
     dc_outcome_done(&s->out);
     dc_set_status(&s->out, status);
     s->view->wall_ms = dc_json_int(s->objects, "now") * 1000;
-    SCENE_CALL(may_delete = dc_ex_follow_retention(
-                   s->view, export, dc_json_bool(s->objects, "listed"), &s->out));
-    s->lacked_memory |= s->out.incomplete;
-    assert_true(s->out.incomplete || !dc_json_at(status, "pendingDeletion") ||
+    may_delete =
+        dc_ex_follow_retention(s->view, export, dc_json_bool(s->objects, "listed"), &s->out);
+    assert_false(s->out.incomplete);
+    assert_true(!dc_json_at(status, "pendingDeletion") ||
                 dc_json_text_or_empty(status, "pendingDeletion.confirmation")[0]);
     return may_delete;
 }
@@ -63,11 +63,11 @@ static void follow_once(struct scene *s)
 }
 
 static const struct scene_case only_stricter_rules_wait[] = {
-    {"nothing has changed", LOW_MEMORY, "deletes keep=3@2"},
+    {"nothing has changed", "", "deletes keep=3@2"},
     {"more are kept", KEEP(4), "deletes keep=4@5"},
     {"all are kept", KEEP(null), "deletes keep=0@5"},
-    {"fewer are kept", LOW_MEMORY KEEP(2), ANNOUNCES("a")},
-    {"a wrong confirmation", LOW_MEMORY KEEP(2) "e@" DC_ANNOTATION_CONFIRM_DELETION "='5-0'",
+    {"fewer are kept", KEEP(2), ANNOUNCES("a")},
+    {"a wrong confirmation", KEEP(2) "e@" DC_ANNOTATION_CONFIRM_DELETION "='5-0'",
      ANNOUNCES("a")},
     {"the bucket has not been listed since", KEEP(2) "listed=false", "keep=3@2"},
     {"none would expire", APPLIED "spec.snapshotsToKeep=4", "keep=3@5"},
@@ -99,8 +99,7 @@ static const struct scene_case only_stricter_rules_wait[] = {
     {"they were adopted before", APPLIED "spec.adoptFrom=['u'] found.adoptedFrom=['u']",
      "deletes keep=3@2"},
     {"a new export", KEEP(1) "e.status={} listed=false", "keep=1@5"},
-    {"an upgrade",
-     LOW_MEMORY KEEP(1) "e.status.appliedRetention=null e.status.observedGeneration=5",
+    {"an upgrade", KEEP(1) "e.status.appliedRetention=null e.status.observedGeneration=5",
      "keep=1@5"},
     {"a change during the upgrade",
      KEEP(2) "e.status.appliedRetention=null e.status.observedGeneration=4",

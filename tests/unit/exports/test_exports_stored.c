@@ -172,15 +172,15 @@ TEST(a_schedule_creates_a_child_export_and_lists_its_backup)
     assert_non_null(dc_json_find(dc_json_at(child, "metadata.ownerReferences"), "uid", "u-1"));
 
     json_t *list = dc_json_at(export, "status.snapshots");
-    assert_true(dc_ex_add_stored_backup(export, child, list));
+    dc_ex_add_stored_backup(export, child, list);
     assert_int_equal(json_array_size(list), 2);
     assert_int_equal(json_object_set_new(child, "status",
                                          json_pack("{ss s{si}}", "phase", "Succeeded", "push",
                                                    "storedBytes", 7)),
                      0);
     assert_int_equal(json_array_remove(list, 0), 0);
-    assert_true(dc_ex_add_stored_backup(export, child, list) &&
-                dc_ex_add_stored_backup(export, child, list));
+    dc_ex_add_stored_backup(export, child, list);
+    dc_ex_add_stored_backup(export, child, list);
     assert_int_equal(json_array_size(list), 2);
     assert_string_equal(dc_json_str(json_array_get(list, 0), "name"), "a-2");
     assert_int_equal(dc_json_int(json_array_get(list, 1), "storedBytes"), 7);

@@ -5,14 +5,13 @@
 
 #include "exports/backups/backup_list.h"
 #include "exports/backups/sync_request.h"
-#include "lib/fault.h"
 
 #define EXPORT \
     "e.kind=VolumeExport e.spec.source.name=db e.status.snapshots=[{'name':'a'}] owns=true "
 #define BACKUP "e.status.snapshots.0."
 #define ADOPTS "e.spec.adoptFrom=['u'] "
 
-static bool build_request(struct scene *s, struct dc_ex_sync_request *r)
+static void build_request(struct scene *s, struct dc_ex_sync_request *r)
 {
     const struct dc_ex_syncing sync = {.view = s->view,
                                        .export = scene_get(s, "e"),
@@ -26,7 +25,7 @@ static bool build_request(struct scene *s, struct dc_ex_sync_request *r)
                                            !dc_json_bool(s->objects, "waits")};
 
     s->view->wall_ms = dc_json_int(s->objects, "now") * 1000;
-    return dc_ex_build_sync_request(&sync, dc_json_at(sync.export, "status"), r);
+    dc_ex_build_sync_request(&sync, dc_json_at(sync.export, "status"), r);
 }
 
 static void add_list(struct scene *s, const char *name, char *const *items, size_t n)
@@ -58,7 +57,7 @@ static void describe_request(struct scene *s)
     DC_AUTO(dc_ex_sync_request_done) struct dc_ex_sync_request r = {0};
     const Decant__V1alpha1__SyncBackupsRequest *m = &r.message;
 
-    assert_true(build_request(s, &r));
+    build_request(s, &r);
     assert_true(m->lists_releases);
     assert_int_equal(m->limit, dc_ex_list_limit(scene_get(s, "e")));
     assert_int_equal(m->n_known, 1);
@@ -149,28 +148,22 @@ void __wrap_free(void *memory)
     __real_free(memory);
 }
 
-static void fail_each_allocation(struct scene *s)
+static void count_frees(struct scene *s)
 {
-    bool is_built = false;
+    struct dc_ex_sync_request r;
 
-    for (long nth = 0; !is_built; nth++) {
-        struct dc_ex_sync_request r;
-
-        t_fault_arm(nth);
-        is_built = build_request(s, &r);
-        assert_int_equal(t_fault_disarm(), !is_built);
-        frees = 0;
-        dc_ex_sync_request_done(&r);
-        assert_true(!is_built || frees == nth);
-    }
+    build_request(s, &r);
+    frees = 0;
+    dc_ex_sync_request_done(&r);
+    scene_add(s, true, "%u", frees);
 }
 
-TEST(an_incomplete_request_is_reported)
+TEST(every_list_of_a_request_is_freed)
 {
     static const struct scene_case rows[] = {
-        {"with a hold", "e.spec.holds=['a']", ""},
-        {"without a status", "e.status=null", ""},
+        {"with a hold", "e.spec.holds=['a']", "7"},
+        {"without a status", "e.status=null", "7"},
     };
 
-    scene_check(EXPORT, rows, DC_LEN(rows), fail_each_allocation);
+    scene_check(EXPORT, rows, DC_LEN(rows), count_frees);
 }

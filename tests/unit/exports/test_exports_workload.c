@@ -86,10 +86,8 @@ static int teardown(void **state)
 
 static void observe(struct world *w)
 {
-    struct dc_outcome out = {0};
-
     dc_ex_export_done(&w->x);
-    assert_true(dc_ex_observe(w->view, w->export, &w->memories, &w->x, &out));
+    dc_ex_observe(w->view, w->export, &w->memories, &w->x);
 }
 
 static void name_volumes(struct world *w, unsigned n)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/controller.h"
@@ -88,12 +89,11 @@ static bool starts_retention_period(const json_t *export, const json_t *list,
                                     const char *snapshot)
 {
     const size_t n = json_array_size(list);
-    dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
+    dc_autofree struct dc_retained *series = dc_xcalloc(n, sizeof *series);
     struct dc_err ignored = {0}; /* The schedule reports an invalid time zone. */
     struct dc_zone zone;
 
-    if (!series ||
-        dc_zone_load(dc_json_text_or_empty(export, "status.timeZone"), &zone, &ignored) != 0)
+    if (dc_zone_load(dc_json_text_or_empty(export, "status.timeZone"), &zone, &ignored) != 0)
         return false;
     for (size_t i = 0; i < n; i++)
         series[i] =
@@ -124,12 +124,13 @@ static json_t *choose_base(const json_t *export, const char *snapshot)
 
 static json_t *make_destination(const json_t *export, const char *snapshot)
 {
-    dc_autojson json_t *made = dc_ex_object_destination(dc_ex_destination(export), snapshot);
+    json_t *made = dc_ex_object_destination(dc_ex_destination(export), snapshot);
     json_t *base = choose_base(export, snapshot);
 
     (void)json_object_del(made, "changesSince");
-    return !base || dc_json_put(made, "changesSince", json_incref(base)) ? dc_steal(made)
-                                                                         : NULL;
+    if (base)
+        (void)dc_json_put(made, "changesSince", json_incref(base));
+    return made;
 }
 
 /*
@@ -292,14 +293,13 @@ bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot)
 
 static json_t *list_volumes(const json_t *child)
 {
-    dc_autojson json_t *names = json_array();
+    json_t *names = json_array();
     const json_t *volume;
     size_t i;
 
     json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
-        if (json_array_append(names, json_object_get(volume, "name")) != 0)
-            return NULL;
-    return dc_steal(names);
+        (void)json_array_append(names, json_object_get(volume, "name"));
+    return names;
 }
 
 /* Describes the files omitted from the first volume that has omissions, or returns NULL. */
@@ -339,18 +339,16 @@ size_t dc_ex_list_limit(const json_t *export)
                                                                           : LISTED_USUAL;
 }
 
-bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list)
+void dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list)
 {
-    if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)) &&
-        json_array_append_new(list, build_backup_entry(export, child)) != 0)
-        return false;
+    if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)))
+        (void)json_array_append_new(list, build_backup_entry(export, child));
     for (size_t i = 0; json_array_size(list) > DC_EX_LISTED_MAX;) {
         if (dc_json_str(json_array_get(list, i), "hold") && i < LISTED_USUAL)
             i++;
         else
             (void)json_array_remove(list, i);
     }
-    return list != NULL;
 }
 
 /* --- Health --- */

@@ -6,7 +6,7 @@
  * A chain is a full backup and the incremental backups after it, each of which may depend on
  * all earlier ones. A backup is complete unless it lacks a PVC or is degraded.
  *
- * Times are Unix seconds. Unless stated otherwise, a NULL result means out of memory.
+ * Times are Unix seconds.
  */
 #pragma once
 #include "runtime/frame/view.h"
@@ -56,9 +56,9 @@ size_t dc_ex_list_limit(const json_t *export);
 
 /*
  * Adds the child's finished backup to the list, unless it is there already, and drops old
- * entries beyond DC_EX_LISTED_MAX. Returns false if out of memory.
+ * entries beyond DC_EX_LISTED_MAX.
  */
-bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list);
+void dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list);
 
 /* Returns true if the export has a rule for deleting old backups. */
 bool dc_ex_has_retention(const json_t *export);

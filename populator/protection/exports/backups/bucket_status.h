@@ -12,7 +12,7 @@
 
 /*
  * Returns a new status.snapshots array, updated from the sync response if there is one. Returns
- * NULL if out of memory.
+ * NULL if the agent reported a backup without a valid name.
  */
 json_t *dc_ex_build_backup_list(const json_t *export, const struct dc_ex_sync *y);
 

@@ -78,7 +78,7 @@ bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
 static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
 {
     DC_AUTO(dc_ex_sync_request_done) struct dc_ex_sync_request r = {0};
-    const bool is_built = dc_ex_build_sync_request(s, out->status, &r);
+    dc_ex_build_sync_request(s, out->status, &r);
     Decant__V1alpha1__SyncBackupsRequest *m = &r.message;
     const struct dc_ex_object_call call = {DC_EX_STEP_SYNC, "SyncBackups", &m->base, &m->mark,
                                            s->marker};
@@ -93,10 +93,7 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
         y->full_read_ms = s->view->now_ms;
     }
     m->summary = y->summary;
-    if (y->asked && is_built)
-        dc_ex_call_any_agent(s->view, s->export, s->bucket, &call, &y->failure, out);
-    else
-        out->incomplete = true;
+    dc_ex_call_any_agent(s->view, s->export, s->bucket, &call, &y->failure, out);
 }
 
 void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out)

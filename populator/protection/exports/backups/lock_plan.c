@@ -42,16 +42,15 @@ const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *
     return first;
 }
 
-bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
+void dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
                            struct dc_ex_renewal *r, json_t *list)
 {
     json_t *done = dc_json_find(list, "name", r->done.name);
 
     if (dc_ex_lock_duration(export) == 0)
-        return true;
-    if (done && dc_time_s(done, "lockedUntil") < r->done.until_s &&
-        !dc_json_put(done, "lockedUntil", dc_time_to_json(r->done.until_s)))
-        return false;
+        return;
+    if (done && dc_time_s(done, "lockedUntil") < r->done.until_s)
+        (void)dc_json_put(done, "lockedUntil", dc_time_to_json(r->done.until_s));
     r->due.until_s = dc_ex_find_quarter_end(v, export, 1);
     (void)snprintf(r->due.name, sizeof r->due.name, "%s",
                    dc_ex_next_to_lock(list, r->due.until_s, r->asked.name));
@@ -59,5 +58,4 @@ bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
         dc_ex_forget_failure(&r->failure);
         r->problem[0] = '\0';
     }
-    return true;
 }

@@ -36,11 +36,8 @@ struct dc_ex_renewal {
  */
 bool dc_ex_renewal_handle_response(struct dc_view *v, const json_t *export,
                                    struct dc_ex_renewal *r, struct dc_ex_bucket *bucket);
-/*
- * Updates lockedUntil in `list`, the new status.snapshots, and picks the next backup. Returns
- * false if out of memory.
- */
-bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
+/* Updates lockedUntil in `list`, the new status.snapshots, and picks the next backup. */
+void dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
                            struct dc_ex_renewal *r, json_t *list);
 /* Adds the next request unless `out` already has one, so storing and deleting take priority. */
 void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,

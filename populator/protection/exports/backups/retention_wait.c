@@ -32,10 +32,10 @@ static void announce_deletion(const struct dc_view *v, const json_t *export,
     char confirmation[DC_CONFIRMATION_SIZE] = "", time[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339((dc_ex_now(v) + WAIT_S) * 1000, false, time);
-    out->incomplete |= !dc_make_confirmation(export, rules, confirmation) ||
-                       !dc_json_put(out->status, "pendingDeletion",
-                                    json_pack("{ss sO ss}", "time", time, "backups", names,
-                                              "confirmation", confirmation));
+    out->incomplete |= !dc_make_confirmation(export, rules, confirmation);
+    (void)dc_json_put(
+        out->status, "pendingDeletion",
+        json_pack("{ss sO ss}", "time", time, "backups", names, "confirmation", confirmation));
     dc_add_event(
         out, DC_KUBE_WARNING, "DeletionPending",
         "retention will delete %zu %s after %s, back to %s (see status.pendingDeletion). "
@@ -55,17 +55,16 @@ static bool must_wait(const struct dc_view *v, const json_t *export, const json_
     const int64_t end_s = dc_time_s(pending, "time");
     dc_autojson json_t *names = dc_list_expiring_backups(rules, out->status);
 
-    out->incomplete |= !names;
     if (dc_is_confirmation(export, rules,
                            dc_json_annotation(export, DC_ANNOTATION_CONFIRM_DELETION)))
         return false;
     if (dc_is_confirmation(export, rules, dc_json_str(pending, "confirmation"))) {
         if (dc_ex_now(v) >= end_s)
             return false;
-        out->incomplete |= !dc_json_put(
-            out->status, "pendingDeletion",
-            json_pack("{sO sO sO}", "time", json_object_get(pending, "time"), "backups", names,
-                      "confirmation", json_object_get(pending, "confirmation")));
+        (void)dc_json_put(out->status, "pendingDeletion",
+                          json_pack("{sO sO sO}", "time", json_object_get(pending, "time"),
+                                    "backups", names, "confirmation",
+                                    json_object_get(pending, "confirmation")));
         dc_ex_wake_at(out, v, end_s);
         return true;
     }
@@ -83,10 +82,9 @@ static void record_rules(const json_t *export, const json_t *rules, struct dc_ou
                                       ? dc_json_int(stored, "generation")
                                       : dc_json_int(export, "metadata.generation");
 
-    out->incomplete |=
-        !dc_json_put(out->status, "appliedRetention",
-                     spec ? json_pack("{sI sO}", "generation", generation, "spec", spec)
-                          : json_pack("{si s{}}", "generation", 0, "spec"));
+    (void)dc_json_put(out->status, "appliedRetention",
+                      spec ? json_pack("{sI sO}", "generation", generation, "spec", spec)
+                           : json_pack("{si s{}}", "generation", 0, "spec"));
 }
 
 bool dc_ex_follow_retention(const struct dc_view *v, const json_t *export, bool is_listed,
@@ -100,7 +98,6 @@ bool dc_ex_follow_retention(const struct dc_view *v, const json_t *export, bool 
     const bool waits = dc_is_retention_tightened(applied, rules) &&
                        must_wait(v, export, rules, is_listed, out);
 
-    out->incomplete |= !rules || !stored_rules;
     record_rules(export, waits ? applied : rules, out);
     return !dc_is_retention_tightened(dc_json_at(export, "status.appliedRetention"), rules);
 }

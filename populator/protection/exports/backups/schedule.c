@@ -318,8 +318,7 @@ static json_t *begin_status(const json_t *export, const json_t *schedule, const 
 {
     dc_autojson json_t *list = dc_ex_build_backup_list(export, &s->sync);
 
-    if (!dc_ex_add_stored_backup(export, child, list))
-        return NULL;
+    dc_ex_add_stored_backup(export, child, list);
     json_t *status = json_pack(
         "{ss sO so* so ss* ss* ss*}", "phase", "Scheduled", "snapshots", list, "lastBackupTime",
         dc_time_to_json(dc_ex_last_backup(export, list)), "backupDeadline",
@@ -338,13 +337,11 @@ static void report_plan(const struct dc_view *v, const json_t *export, const jso
 {
     const bool usual = strcmp(plan->condition.reason, DC_EX_ON_SCHEDULE) == 0;
 
-    out->incomplete |=
-        json_object_update_new(out->status,
-                               json_pack("{so* sO*}", "storing",
-                                         build_storing_status(export, newest, plan->storing),
-                                         "givenUp",
-                                         dc_json_at(export, gives_up ? "status.storing.schedule"
-                                                                     : "status.givenUp"))) != 0;
+    (void)json_object_update_new(
+        out->status,
+        json_pack("{so* sO*}", "storing", build_storing_status(export, newest, plan->storing),
+                  "givenUp",
+                  dc_json_at(export, gives_up ? "status.storing.schedule" : "status.givenUp")));
     dc_ex_set_ready(out, v, export, plan->condition.is,
                     usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING, plan->condition.reason,
                     plan->condition.message);
@@ -489,7 +486,7 @@ static void report_write_error(const json_t *export, const struct scheduled_expo
             out->status, "writeError",
             json_pack("{ss ss}", "message", s->failure.text, "snapshotName", s->retried_for));
     else if (previous)
-        out->incomplete |= !dc_json_put(out->status, "writeError", json_incref(previous));
+        (void)dc_json_put(out->status, "writeError", json_incref(previous));
 }
 
 /* --- The RoleBinding --- */
@@ -631,7 +628,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
                                 .child = child};
 
     dc_ex_drill_advance(&drill, out);
-    out->incomplete |= !list || !dc_ex_renewal_advance(v, export, &s->renewal, list);
+    dc_ex_renewal_advance(v, export, &s->renewal, list);
     observe_child(v, export, child, &o);
     observe_backup_list(export, list, newest, s, &o);
     observe_bucket(v, export, out->status, s, problem, &o);

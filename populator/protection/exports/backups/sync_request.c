@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
@@ -66,7 +67,7 @@ void dc_ex_sync_request_done(struct dc_ex_sync_request *r)
  * Adds the retention rules. If they need a time zone that is unknown, none are sent and all
  * backups are kept.
  */
-static bool add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_request *r)
+static void add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_request *r)
 {
     const struct dc_retention rules = dc_schedule_retention(s->export, NULL);
     Decant__V1alpha1__Retention *to = &r->retention;
@@ -75,7 +76,7 @@ static bool add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_reque
     size_t n = 0;
 
     if (dc_zone_load(s->zone, &zone, &ignored) != 0 && dc_json_at(s->export, "spec.retention"))
-        return true;
+        return;
     for (int64_t at_s = 0; at_s < dc_ex_now(s->view) + YEAR_S && n < DC_ZONE_CHANGES; n++) {
         const struct dc_zone_span span = dc_zone_span_at(&zone, at_s);
 
@@ -93,21 +94,18 @@ static bool add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_reque
     to->zone_offsets = r->offsets_s;
     to->n_zone_changes = to->n_zone_offsets = n;
     r->message.retention = to;
-    return SET_TEXTS(*to, volumes_to_forget, dc_json_at(s->export, "spec.volumesToForget")) &&
-           SET_TEXTS(*to, keys_to_forget,
-                     dc_json_at(s->export, "spec.drill.acknowledgedDamage"));
+    SET_TEXTS(*to, volumes_to_forget, dc_json_at(s->export, "spec.volumesToForget"));
+    SET_TEXTS(*to, keys_to_forget, dc_json_at(s->export, "spec.drill.acknowledgedDamage"));
 }
 
-static bool add_known_backups(const json_t *list, const json_t *holds,
+static void add_known_backups(const json_t *list, const json_t *holds,
                               struct dc_ex_sync_request *r)
 {
     const json_t *entry;
     size_t i;
 
-    r->known = calloc(json_array_size(list) + 1, sizeof *r->known);
-    r->message.known = calloc(json_array_size(list) + 1, sizeof(Decant__V1alpha1__Backup *));
-    if (!r->known || !r->message.known)
-        return false;
+    r->known = dc_xcalloc(json_array_size(list), sizeof *r->known);
+    r->message.known = dc_xcalloc(json_array_size(list), sizeof(Decant__V1alpha1__Backup *));
     json_array_foreach (list, i, entry) {
         Decant__V1alpha1__Backup *b = r->message.known[r->message.n_known++] = &r->known[i];
 
@@ -125,10 +123,9 @@ static bool add_known_backups(const json_t *list, const json_t *holds,
         if (dc_json_str(entry, "startTime"))
             r->message.has_only_adopted = false;
     }
-    return true;
 }
 
-bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *status,
+void dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *status,
                               struct dc_ex_sync_request *r)
 {
     const json_t *holds = dc_json_at(s->export, "spec.holds");
@@ -149,9 +146,9 @@ bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *statu
     m->lists_releases = true;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
     m->limit = (uint32_t)dc_ex_list_limit(s->export);
-    return add_retention(s, r) &&
-           add_known_backups(json_object_get(status, "snapshots"), holds, r) &&
-           SET_TEXTS(*m, lost, json_object_get(status, "lost")) &&
-           SET_TEXTS(*m, holds, holds) &&
-           SET_TEXTS(*m, adopt_from, adopts ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
+    add_retention(s, r);
+    add_known_backups(json_object_get(status, "snapshots"), holds, r);
+    SET_TEXTS(*m, lost, json_object_get(status, "lost"));
+    SET_TEXTS(*m, holds, holds);
+    SET_TEXTS(*m, adopt_from, adopts ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
 }

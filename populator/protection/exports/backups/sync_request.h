@@ -18,10 +18,9 @@ struct dc_ex_sync_request {
 
 /*
  * Builds the request from the export's new `status`, except for the marker and the summary.
- * Strings are borrowed. Returns false if out of memory. Call dc_ex_sync_request_done() in
- * either case.
+ * Strings are borrowed. Free it with dc_ex_sync_request_done().
  */
-bool dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *status,
+void dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *status,
                               struct dc_ex_sync_request *r);
 void dc_ex_sync_request_done(struct dc_ex_sync_request *r);
 

@@ -46,7 +46,7 @@ struct dc_ex_drill {
     char name[DC_EX_DRILL_NAME_SIZE];
     struct dc_ex_drill_volume volume;
     struct dc_ex_drill_leftovers leftovers;
-    bool incomplete; /* An allocation failed. */
+    bool incomplete; /* A field could not be set, as for invalid UTF-8. */
 };
 void dc_ex_drill_done(struct dc_ex_drill *d);
 

@@ -389,7 +389,6 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
     d->status = before ? json_deep_copy(before)
                        : json_pack("{so}", "enabledTime", dc_time_to_json(now_s));
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
-    d->incomplete |= !timed || d->invalid.kind == DC_NO_MEMORY;
     if (get_running_drill(d)) {
         follow_backup(d, out);
     } else if (find_due_time(d) <= now_s) {
@@ -422,7 +421,7 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out)
     json_t *spec = dc_json_at(d->export, "spec.drill");
 
     d->restored_s = dc_time_s(d->export, "status.lastRestoreTime");
-    d->incomplete = !dc_ex_inherit_suspicion(d->list);
+    dc_ex_inherit_suspicion(d->list);
     if (json_object_get(spec, "schedule") || dc_ex_find_backup_awaiting_drill(d->list))
         follow_drills(d, spec, out);
     observe_backup(d);
@@ -506,11 +505,10 @@ static void set_condition(const struct dc_ex_drill *d, struct dc_outcome *out)
 void dc_ex_drill_report(const struct dc_ex_drill *d, struct dc_outcome *out)
 {
     if (d->restored_s > 0)
-        out->incomplete |=
-            !dc_json_put(out->status, "lastRestoreTime", dc_time_to_json(d->restored_s));
+        (void)dc_json_put(out->status, "lastRestoreTime", dc_time_to_json(d->restored_s));
     if (!d->status)
         return;
-    out->incomplete |= json_object_set(out->status, "drill", d->status) != 0;
+    (void)json_object_set(out->status, "drill", d->status);
     set_condition(d, out);
 }
 

@@ -113,36 +113,28 @@ const json_t *dc_ex_find_backup_awaiting_drill(const json_t *list)
 
 /* --- Recording results --- */
 
-/*
- * Replaces an entry, which may be shared, with a modifiable copy. Returns NULL if out of
- * memory.
- */
+/* Replaces an entry, which may be shared, with a modifiable copy. */
 static json_t *replace_entry(json_t *list, size_t i)
 {
-    dc_autojson json_t *copy = json_copy(json_array_get(list, i));
+    json_t *copy = json_copy(json_array_get(list, i));
 
-    /* json_copy() silently omits the fields that it has no memory for. */
-    if (!json_equal(copy, json_array_get(list, i)))
-        return NULL;
-    (void)json_array_set(list, i, copy); /* Replacing an item allocates nothing. */
+    (void)json_array_set_new(list, i, copy);
     return copy;
 }
 
-static bool mark_entry_suspect(json_t *list, size_t i)
+static void mark_entry_suspect(json_t *list, size_t i)
 {
-    return !dc_ex_is_trusted(json_array_get(list, i)) ||
-           dc_json_put(replace_entry(list, i), "suspect", json_true());
+    if (dc_ex_is_trusted(json_array_get(list, i)))
+        (void)dc_json_put(replace_entry(list, i), "suspect", json_true());
 }
 
-static bool mark_chain_suspect(json_t *list, size_t member)
+static void mark_chain_suspect(json_t *list, size_t member)
 {
     size_t i = find_chain_start(list, member);
 
-    do {
-        if (!mark_entry_suspect(list, i))
-            return false;
-    } while (continues_chain(list, ++i));
-    return true;
+    do
+        mark_entry_suspect(list, i);
+    while (continues_chain(list, ++i));
 }
 
 bool dc_ex_record_drill_outcome(json_t *list, const char *name,
@@ -167,8 +159,11 @@ bool dc_ex_record_drill_outcome(json_t *list, const char *name,
         return dc_json_put(entry, "restoreTime", dc_time_to_json(now_s));
     }
     const bool is_known = json_object_get(entry, "damage") != NULL;
-    return dc_json_put(entry, "damage", json_string(why)) &&
-           (is_known || mark_chain_suspect(list, at));
+    if (!dc_json_put(entry, "damage", json_string(why)))
+        return false;
+    if (!is_known)
+        mark_chain_suspect(list, at);
+    return true;
 }
 
 /*
@@ -182,13 +177,13 @@ static bool is_suspect_after_drill(const json_t *entry)
             dc_time_s(entry, "drillTime") > dc_time_s(entry, "restoreTime"));
 }
 
-bool dc_ex_inherit_suspicion(json_t *list)
+void dc_ex_inherit_suspicion(json_t *list)
 {
     const size_t last = json_array_size(list) - 1;
 
     if (json_array_size(list) == 0 || !continues_chain(list, last) ||
         dc_json_str(json_array_get(list, last), "restoreTime") ||
         !is_suspect_after_drill(json_array_get(list, last - 1)))
-        return true;
-    return mark_entry_suspect(list, last);
+        return;
+    mark_entry_suspect(list, last);
 }

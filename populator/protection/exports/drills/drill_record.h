@@ -7,8 +7,7 @@
  * the damaged data, so they are `suspect` until a drill restores them. Neither kind counts as a
  * good backup or serves as the base of a new one.
  *
- * Functions that modify a list replace its entries, and return false if out of memory. Times
- * are Unix seconds.
+ * Functions that modify a list replace its entries. Times are Unix seconds.
  */
 #pragma once
 #include "base/text/json.h"
@@ -41,7 +40,10 @@ const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list,
 const json_t *dc_ex_find_backup_awaiting_drill(const json_t *list);
 
 enum dc_ex_drill_outcome { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
-/* Records a drill's result for a backup in the list. `why` describes any damage. */
+/*
+ * Records a drill's result for a backup in the list. `why` describes any damage. Returns false
+ * if the backup is not listed, or if `why` is not valid UTF-8.
+ */
 bool dc_ex_record_drill_outcome(json_t *list, const char *name,
                                 enum dc_ex_drill_outcome outcome, const char *why,
                                 int64_t now_s);
@@ -49,4 +51,4 @@ bool dc_ex_record_drill_outcome(json_t *list, const char *name,
  * Marks the latest backup as suspect if damage was found in its chain while it was being
  * stored.
  */
-bool dc_ex_inherit_suspicion(json_t *list);
+void dc_ex_inherit_suspicion(json_t *list);

@@ -41,7 +41,9 @@ int dc_ex_drill_read_volumes(const json_t *export,
     json_array_foreach (volumes, i, volume)
         if (!dc_json_put(volume, "spec", dc_recovery_import(volume, &from)) ||
             !dc_json_put(dc_json_at(volume, "spec.exact"), "verify", json_true()))
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+            return dc_fail(
+                err, DC_BAD_INPUT, 0,
+                "the agent reported a backup whose name or compression is not valid UTF-8");
     *ret = dc_steal(volumes);
     return 0;
 }

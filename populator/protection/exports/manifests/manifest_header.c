@@ -52,5 +52,5 @@ int dc_ex_manifests_add_checked(struct dc_buf *text, const struct dc_buf *docume
     return dc_buf_addf(text, DC_MANIFESTS_CHECKSUM "%s\n", hex) &&
                    dc_buf_add(text, documents->data, documents->len)
                ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+               : dc_fail(err, DC_EXHAUSTED, 0, "the manifests are too large");
 }

@@ -20,7 +20,7 @@ void dc_ex_wipe_and_free_text(struct dc_buf *text);
  * strings, or NULL.
  */
 void dc_ex_manifests_add_left_out(struct dc_buf *text, const json_t *left_out);
-/* Parses the list of omitted objects into a new array. Returns NULL if out of memory. */
+/* Parses the list of omitted objects into a new array. */
 json_t *dc_ex_manifests_read_left_out(const char *text);
 
 /* Appends a line with the checksum of `documents`, followed by the documents. */

@@ -131,7 +131,7 @@ static bool will_be_used_by_pod(const json_t *workload, const json_t *claim)
  * If a pod will use the PVC, the scheduler places it. Other PVCs are populated immediately,
  * with those of one replica on the same node.
  */
-static bool annotate_placement(json_t *claim, const json_t *workload)
+static void annotate_placement(json_t *claim, const json_t *workload)
 {
     json_t *annotations = dc_json_at(claim, "metadata.annotations");
     const char *name = dc_json_str(workload, "metadata.name");
@@ -141,10 +141,10 @@ static bool annotate_placement(json_t *claim, const json_t *workload)
             : 0;
 
     if (will_be_used_by_pod(workload, claim))
-        return json_object_del(annotations, DC_ANNOTATION_IMMEDIATE) == 0;
-    return !name || replica < 0 ||
-           dc_json_put(annotations, DC_ANNOTATION_PLACEMENT,
-                       json_sprintf("%s/%" PRId64, name, replica));
+        (void)json_object_del(annotations, DC_ANNOTATION_IMMEDIATE);
+    else if (name && replica >= 0)
+        (void)dc_json_put(annotations, DC_ANNOTATION_PLACEMENT,
+                          json_sprintf("%s/%" PRId64, name, replica));
 }
 
 /* --- PVCs --- */
@@ -160,38 +160,37 @@ json_t *dc_ex_build_pvc_manifest(const char *name, const json_t *claim)
                   "volumeMode", dc_json_at(claim, "spec.volumeMode"), "resources",
                   dc_build_storage_request(json_incref(size)), "dataSourceRef",
                   dc_build_data_source(DC_KUBE_IMPORT, name));
-    dc_autojson json_t *made = dc_assemble_object(DC_KUBE_PVC, metadata, spec);
+    json_t *made = dc_assemble_object(DC_KUBE_PVC, metadata, spec);
 
-    return dc_exclude_existing_volumes(made) ? dc_steal(made) : NULL;
+    (void)dc_exclude_existing_volumes(made);
+    return made;
 }
 
-bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from)
+void dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from)
 {
     static const char *const dropped[] = {
         DC_PREFIX, (DC_PROTECTION_GROUP "/"), DC_ANNOTATION_CDI_POPULATED_FOR,
         "cdi.kubevirt.io/dataImportCron", "restore.kubevirt.io/"};
     const char *key;
-    json_t *value;
+    json_t *to = dc_json_object_at(metadata, member), *value;
 
-    if (!json_object_get(metadata, member) && !dc_json_put(metadata, member, json_object()))
-        return false;
-    json_t *to = json_object_get(metadata, member);
     json_object_foreach (from, key, value) {
         bool is_kept = !dc_is_prune_mark(key);
 
         for (size_t i = 0; i < DC_LEN(dropped); i++)
             is_kept = is_kept && strncmp(key, dropped[i], strlen(dropped[i])) != 0;
-        if (is_kept && json_object_set(to, key, value) != 0)
-            return false;
+        if (is_kept)
+            (void)json_object_set(to, key, value);
     }
-    return json_object_size(to) > 0 || json_object_del(metadata, member) == 0;
+    if (json_object_size(to) == 0)
+        (void)json_object_del(metadata, member);
 }
 
 /*
  * Annotates a PVC with the volumes that the snapshot excludes. A long list is truncated,
  * because every PVC carries it.
  */
-static bool annotate_missing_volumes(json_t *annotations, const json_t *snapshot)
+static void annotate_missing_volumes(json_t *annotations, const json_t *snapshot)
 {
     const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
     char text[MISSING_SIZE] = "";
@@ -207,35 +206,35 @@ static bool annotate_missing_volumes(json_t *annotations, const json_t *snapshot
         }
         len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? ", " : "", name);
     }
-    return !text[0] || dc_json_put(annotations, DC_ANNOTATION_NOT_EXPORTED, json_string(text));
+    if (text[0])
+        (void)dc_json_put(annotations, DC_ANNOTATION_NOT_EXPORTED, json_string(text));
 }
 
 /*
  * Raises the size to restoreSize. The driver may have provisioned more than requested, and the
  * files may need that space.
  */
-static bool grow_to_restore_size(json_t *claim, const json_t *volume)
+static void grow_to_restore_size(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
 
-    return dc_json_quantity(volume, "restoreSize") <= dc_json_quantity(requests, "storage") ||
-           json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
+    if (dc_json_quantity(volume, "restoreSize") > dc_json_quantity(requests, "storage"))
+        (void)json_object_set(requests, "storage", json_object_get(volume, "restoreSize"));
 }
 
 /*
  * Stores `original` in the DC_ANNOTATION_ORIGINAL annotation, replacing a stale one from an
  * earlier recovery. Takes ownership of `original`.
  */
-static bool annotate_original_values(json_t *object, json_t *original)
+static void annotate_original_values(json_t *object, json_t *original)
 {
     dc_autojson json_t *owned = original;
     dc_autofree char *text = dc_json_text(owned);
 
     (void)json_object_del(dc_json_at(object, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
-    return text &&
-           (json_object_size(owned) == 0 ||
-            dc_json_put(dc_json_object_at(json_object_get(object, "metadata"), "annotations"),
-                        DC_ANNOTATION_ORIGINAL, json_string(text)));
+    if (json_object_size(owned) > 0)
+        (void)dc_json_put(dc_json_object_at(json_object_get(object, "metadata"), "annotations"),
+                          DC_ANNOTATION_ORIGINAL, json_string(text));
 }
 
 /* A snapshot with spec.copy is exact, because it copies the volumes of lossy storage. */
@@ -269,7 +268,7 @@ static bool annotate_lineage(json_t *claim, const json_t *snapshot)
  * Annotates the PVC with the VM that owns it through dataVolumeTemplates. A VM that was itself
  * recovered has no templates, so the PVC's earlier annotation is kept.
  */
-static bool annotate_owning_vm(json_t *claim, const json_t *recorded, const json_t *snapshot)
+static void annotate_owning_vm(json_t *claim, const json_t *recorded, const json_t *snapshot)
 {
     const json_t *vm = dc_json_at(snapshot, "status.workload");
     const char *owner = dc_json_find(dc_json_at(vm, "spec.dataVolumeTemplates"),
@@ -277,8 +276,9 @@ static bool annotate_owning_vm(json_t *claim, const json_t *recorded, const json
                             ? dc_name(vm)
                             : dc_json_annotation(recorded, DC_ANNOTATION_OWNING_VM);
 
-    return !owner || dc_json_put(dc_json_at(claim, "metadata.annotations"),
-                                 DC_ANNOTATION_OWNING_VM, json_string(owner));
+    if (owner)
+        (void)dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_OWNING_VM,
+                          json_string(owner));
 }
 
 /* Builds the PVC manifest for an entry of the WorkloadSnapshot's status.volumes. */
@@ -291,19 +291,19 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
     json_t *metadata = json_object_get(claim, "metadata");
     json_t *annotations = json_object_get(metadata, "annotations");
 
-    if (!claim || !dc_ex_copy_portable_metadata(metadata, "labels",
-                                                dc_json_at(recorded, "metadata.labels")))
+    if (!claim)
         return NULL;
-    return annotate_placement(claim, workload) &&
-                   annotate_missing_volumes(annotations, snapshot) &&
-                   grow_to_restore_size(claim, volume) &&
-                   annotate_original_values(claim, describe_original(snapshot, recorded)) &&
-                   annotate_lineage(claim, snapshot) &&
-                   annotate_owning_vm(claim, recorded, snapshot) &&
-                   dc_ex_copy_portable_metadata(metadata, "annotations",
-                                                dc_json_at(recorded, "metadata.annotations"))
-               ? dc_steal(claim)
-               : NULL;
+    dc_ex_copy_portable_metadata(metadata, "labels", dc_json_at(recorded, "metadata.labels"));
+    annotate_placement(claim, workload);
+    annotate_missing_volumes(annotations, snapshot);
+    grow_to_restore_size(claim, volume);
+    annotate_original_values(claim, describe_original(snapshot, recorded));
+    if (!annotate_lineage(claim, snapshot))
+        return NULL;
+    annotate_owning_vm(claim, recorded, snapshot);
+    dc_ex_copy_portable_metadata(metadata, "annotations",
+                                 dc_json_at(recorded, "metadata.annotations"));
+    return dc_steal(claim);
 }
 
 /* --- Workloads --- */
@@ -314,16 +314,16 @@ static bool has_claim(const json_t *snapshot, const char *name)
 }
 
 /* Replaces the volume source `member` with a reference to an exported PVC. */
-static bool use_claim(json_t *volume, const char *member, const char *claim)
+static void use_claim(json_t *volume, const char *member, const char *claim)
 {
     json_t *made = json_pack("{ss sO*}", "claimName", claim, "hotpluggable",
                              json_object_get(json_object_get(volume, member), "hotpluggable"));
 
     (void)json_object_del(volume, member);
-    return dc_json_put(volume, "persistentVolumeClaim", made);
+    (void)dc_json_put(volume, "persistentVolumeClaim", made);
 }
 
-static bool make_statefulset_portable(json_t *set)
+static void make_statefulset_portable(json_t *set)
 {
     json_t *classes = json_object();
     json_t *template;
@@ -335,14 +335,14 @@ static bool make_statefulset_portable(json_t *set)
         (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
         (void)json_object_del(template, "status");
     }
-    return annotate_original_values(set, classes);
+    annotate_original_values(set, classes);
 }
 
 /*
  * Makes a pod's manifest portable. Ephemeral volumes become PVC references, because their
  * restored PVCs exist before the pod does.
  */
-static bool make_pod_portable(json_t *pod, const json_t *snapshot)
+static void make_pod_portable(json_t *pod, const json_t *snapshot)
 {
     json_t *spec = json_object_get(pod, "spec"), *volume;
     size_t i;
@@ -362,11 +362,9 @@ static bool make_pod_portable(json_t *pod, const json_t *snapshot)
                          dc_json_text_or_empty(volume, "name"));
         const char *name = json_string_value(claim);
 
-        if (!name || (json_object_get(volume, "ephemeral") && has_claim(snapshot, name) &&
-                      !use_claim(volume, "ephemeral", name)))
-            return false;
+        if (json_object_get(volume, "ephemeral") && has_claim(snapshot, name))
+            use_claim(volume, "ephemeral", name);
     }
-    return true;
 }
 
 /*
@@ -382,8 +380,8 @@ static bool make_vm_portable(json_t *vm, const json_t *snapshot)
     json_array_foreach (dc_json_at(spec, "template.spec.volumes"), i, volume) {
         const char *name = dc_json_str(volume, "dataVolume.name");
 
-        if (name && has_claim(snapshot, name) && !use_claim(volume, "dataVolume", name))
-            return false;
+        if (name && has_claim(snapshot, name))
+            use_claim(volume, "dataVolume", name);
     }
     for (i = json_array_size(templates); i > 0; i--)
         if (has_claim(snapshot,
@@ -427,7 +425,7 @@ static bool add_revision(json_t *all, json_t *vm, const json_t *snapshot,
  * Annotates a VM whose instance type or preference has no ControllerRevision, and so is backed
  * up only by name. Removes a stale annotation from an earlier recovery.
  */
-static bool annotate_missing_revisions(json_t *vm)
+static void annotate_missing_revisions(json_t *vm)
 {
     const json_t *spec = json_object_get(vm, "spec");
     json_t *metadata = json_object_get(vm, "metadata");
@@ -438,28 +436,25 @@ static bool annotate_missing_revisions(json_t *vm)
 
     (void)json_object_del(json_object_get(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED);
     if (!metadata || (!type && !preference))
-        return true;
-    return (json_object_get(metadata, "annotations") ||
-            dc_json_put(metadata, "annotations", json_object())) &&
-           dc_json_put(json_object_get(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED,
-                       json_string(!preference ? "instancetype"
-                                   : type      ? "instancetype, preference"
-                                               : "preference"));
+        return;
+    (void)dc_json_put(dc_json_object_at(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED,
+                      json_string(!preference ? "instancetype"
+                                  : type      ? "instancetype, preference"
+                                              : "preference"));
 }
 
 static json_t *define_workload(const json_t *snapshot)
 {
     dc_autojson json_t *workload = json_deep_copy(dc_json_at(snapshot, "status.workload"));
     const char *kind = dc_json_text_or_empty(workload, "kind");
-    bool done = true;
 
     if (strcmp(kind, "StatefulSet") == 0)
-        done = make_statefulset_portable(workload);
+        make_statefulset_portable(workload);
     else if (strcmp(kind, "Pod") == 0)
-        done = make_pod_portable(workload, snapshot);
-    else if (strcmp(kind, "VirtualMachine") == 0)
-        done = make_vm_portable(workload, snapshot);
-    return done ? dc_steal(workload) : NULL;
+        make_pod_portable(workload, snapshot);
+    else if (strcmp(kind, "VirtualMachine") == 0 && !make_vm_portable(workload, snapshot))
+        return NULL;
+    return dc_steal(workload);
 }
 
 json_t *dc_ex_build_workload_manifests(const json_t *snapshot)
@@ -476,10 +471,11 @@ json_t *dc_ex_build_workload_manifests(const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
         if (!add_revision(all, workload, snapshot, item))
             return NULL;
-    return !workload || (annotate_missing_revisions(workload) &&
-                         json_array_append(all, workload) == 0)
-               ? dc_steal(all)
-               : NULL;
+    if (workload) {
+        annotate_missing_revisions(workload);
+        (void)json_array_append(all, workload);
+    }
+    return dc_steal(all);
 }
 
 /* --- manifests.yaml --- */
@@ -587,7 +583,7 @@ static void add_losses(struct dc_buf *header, const json_t *export)
  * of the same size. The counts of the files are a generous estimate, and are used only then:
  * the original request fits the namespace's quota, and a restore can retry with a larger PV.
  */
-static bool grow_to_fit_files(json_t *claim, const json_t *volume)
+static void grow_to_fit_files(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
     const uint64_t tar = (uint64_t)dc_json_int(volume, "size");
@@ -596,10 +592,10 @@ static bool grow_to_fit_files(json_t *claim, const json_t *volume)
         dc_claim_fit_files(least, (uint64_t)dc_json_int(volume, "neededBytes"),
                            (uint64_t)dc_json_int(volume, "neededInodes"));
 
-    return !dc_json_text_is(claim, "kind", "PersistentVolumeClaim") ||
-           !dc_json_text_is(volume, "content", "archive") ||
-           least <= dc_json_quantity(requests, "storage") ||
-           dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
+    if (dc_json_text_is(claim, "kind", "PersistentVolumeClaim") &&
+        dc_json_text_is(volume, "content", "archive") &&
+        least > dc_json_quantity(requests, "storage"))
+        (void)dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
 }
 
 static json_t *collect_objects(const json_t *export)
@@ -612,13 +608,14 @@ static json_t *collect_objects(const json_t *export)
         if (json_array_append_new(all, make_import(export, item)) != 0)
             return NULL;
     json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
-        dc_autojson json_t *object = json_deep_copy(item);
+        json_t *object = json_deep_copy(item);
         const json_t *volume =
             dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));
 
-        if (!object || !dc_claim_fit_disk(object, dc_json_int(volume, "size")) ||
-            !grow_to_fit_files(object, volume) || json_array_append(all, object) != 0)
+        if (json_array_append_new(all, object) != 0 ||
+            !dc_claim_fit_disk(object, dc_json_int(volume, "size")))
             return NULL;
+        grow_to_fit_files(object, volume);
     }
     return dc_steal(all);
 }
@@ -646,7 +643,8 @@ char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objec
     dc_autojson json_t *all = collect_objects(export);
 
     if (!all) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+        (void)dc_fail(err, DC_INTERNAL, 0,
+                      "the status of the VolumeExport does not describe all of its volumes");
         return NULL;
     }
     add_warnings(&text, export);

@@ -4,7 +4,7 @@
  * cluster-specific fields.
  *
  * For a download, decant-gateway adds each PVC's data source. Unless stated otherwise, a NULL
- * result means out of memory.
+ * result means that a recorded object is malformed.
  */
 #pragma once
 #include <stdint.h>
@@ -17,9 +17,9 @@
 
 /*
  * Copies labels or annotations to metadata[member], except Decant's own and those that would
- * make a controller prune the object. Returns false if out of memory.
+ * make a controller prune the object.
  */
-bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from);
+void dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from);
 
 /*
  * Builds a PVC modelled on `claim` that is populated immediately from an Import of the same

@@ -145,16 +145,13 @@ static json_t *define_service_spec(const json_t *service)
  */
 static json_t *begin_definition(enum dc_kube_kind kind, const json_t *object)
 {
-    dc_autojson json_t *made = dc_object_new(kind, NULL, dc_name(object), json_object());
+    json_t *made = dc_object_new(kind, NULL, dc_name(object), json_object());
     json_t *metadata = json_object_get(made, "metadata");
 
-    return made &&
-                   dc_ex_copy_portable_metadata(metadata, "labels",
-                                                dc_json_at(object, "metadata.labels")) &&
-                   dc_ex_copy_portable_metadata(metadata, "annotations",
-                                                dc_json_at(object, "metadata.annotations"))
-               ? dc_steal(made)
-               : NULL;
+    dc_ex_copy_portable_metadata(metadata, "labels", dc_json_at(object, "metadata.labels"));
+    dc_ex_copy_portable_metadata(metadata, "annotations",
+                                 dc_json_at(object, "metadata.annotations"));
+    return made;
 }
 
 json_t *dc_ex_build_object_manifest(enum dc_kube_kind kind, const json_t *object)
@@ -163,17 +160,19 @@ json_t *dc_ex_build_object_manifest(enum dc_kube_kind kind, const json_t *object
     static const char *const members[] = {
         "type",       "immutable",        "data",
         "binaryData", "imagePullSecrets", "automountServiceAccountToken"};
-    dc_autojson json_t *made = begin_definition(kind, object);
+    json_t *made = begin_definition(kind, object);
 
-    if (kind == DC_KUBE_SERVICE)
-        return dc_json_put(made, "spec", define_service_spec(object)) ? dc_steal(made) : NULL;
+    if (kind == DC_KUBE_SERVICE) {
+        (void)dc_json_put(made, "spec", define_service_spec(object));
+        return made;
+    }
     for (size_t i = 0; i < DC_LEN(members); i++) {
         json_t *value = json_object_get(object, members[i]);
 
-        if (value && json_object_set(made, members[i], value) != 0)
-            return NULL;
+        if (value)
+            (void)json_object_set(made, members[i], value);
     }
-    return dc_steal(made);
+    return made;
 }
 
 bool dc_ex_is_account_token(const json_t *secret)
@@ -186,16 +185,15 @@ bool dc_ex_is_account_token(const json_t *secret)
 
 json_t *dc_ex_build_schedule_manifest(const json_t *schedule, const char *backup)
 {
-    dc_autojson json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
+    json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
     json_t *annotations = dc_json_object_at(json_object_get(made, "metadata"), "annotations");
 
     (void)json_object_del(spec, "backupRequest");
-    return dc_json_put(annotations, DC_ANNOTATION_RECOVERED_FROM, json_string(backup)) &&
-                   dc_json_put(spec, "suspend", json_true()) &&
-                   json_object_set(made, "spec", spec) == 0
-               ? dc_steal(made)
-               : NULL;
+    (void)dc_json_put(annotations, DC_ANNOTATION_RECOVERED_FROM, json_string(backup));
+    (void)dc_json_put(spec, "suspend", json_true());
+    (void)json_object_set(made, "spec", spec);
+    return made;
 }
 
 /*
@@ -204,12 +202,13 @@ json_t *dc_ex_build_schedule_manifest(const json_t *schedule, const char *backup
  */
 json_t *dc_ex_build_export_manifest(const json_t *export)
 {
-    dc_autojson json_t *made = begin_definition(DC_KUBE_VOLUMEEXPORT, export);
+    json_t *made = begin_definition(DC_KUBE_VOLUMEEXPORT, export);
     json_t *spec = json_deep_copy(json_object_get(export, "spec"));
 
     (void)json_object_del(spec, "adoptFrom");
     (void)json_object_del(spec, "holds");
     (void)json_object_del(json_object_get(spec, "drill"), "acknowledgedDamage");
     (void)json_object_del(json_object_get(spec, "drill"), "request");
-    return dc_json_put(made, "spec", spec) ? dc_steal(made) : NULL;
+    (void)dc_json_put(made, "spec", spec);
+    return made;
 }

@@ -3,7 +3,7 @@
  * exports/manifests/related_manifests.h - pure functions that turn a workload's related objects
  * into manifests for another cluster.
  *
- * A manifest shares JSON values with its original object. A NULL result means out of memory.
+ * A manifest shares JSON values with its original object.
  */
 #pragma once
 #include "kube/object.h"

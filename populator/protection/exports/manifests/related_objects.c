@@ -11,6 +11,7 @@
 
 #include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "chain/losses.h"
 #include "chain/manifests_header.h"
@@ -68,7 +69,7 @@ static const json_t *find_workload(const json_t *export)
     return dc_json_text_is(last, "kind", "PersistentVolumeClaim") ? NULL : last;
 }
 
-/* --- Including and omitting objects; allocation failures set documents.failed --- */
+/* --- Including and omitting objects --- */
 
 /*
  * Records that an object is omitted, or the whole kind if `name` is NULL. The name is
@@ -83,12 +84,12 @@ static void record_omission(struct dc_ex_application *a, const char *kind, const
     dc_autojson json_t *line =
         json_sprintf("%s%s%.*s: %s", kind, name ? " " : "s", len, name ? name : "", why);
 
-    if (line && json_array_size(a->left_out) == NAMED_MAX) {
+    if (json_array_size(a->left_out) == NAMED_MAX) {
         a->unnamed++;
         if (dc_omission_is_loss(json_string_value(line)))
             (void)json_array_set(a->left_out, NAMED_MAX - 1, line);
-    } else if (json_array_append(a->left_out, line) != 0) {
-        a->documents.failed = true;
+    } else {
+        (void)json_array_append(a->left_out, line);
     }
 }
 
@@ -99,9 +100,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
     DC_AUTO(dc_ex_wipe_and_free_text)
     struct dc_buf text = DC_BUF(a->documents.max - a->documents.len);
 
-    if (!object)
-        a->documents.failed = true;
-    else if (dc_yaml_add_document(&text, object))
+    if (dc_yaml_add_document(&text, object))
         (void)dc_buf_add(&a->documents, text.data, text.len);
     else
         record_omission(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
@@ -161,7 +160,7 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     a->left_out = json_array();
     a->wanted = dc_workload_find_all_references(workload);
     if (workload && is_in_spec_include(export, "Services"))
-        a->documents.failed |= !(a->page = strdup(""));
+        a->page = dc_xstrdup("");
     else if (workload)
         record_omission(a, "Service", NULL, NOT_INCLUDED);
     if (json_array_size(a->wanted) == DC_WORKLOAD_REFERENCES &&
@@ -196,7 +195,7 @@ static void handle_service_list(const struct dc_answer *answer, const json_t *ex
         record_omission(a, "Further Service", NULL,
                         DC_OMITTED_TOO_MANY "10,000 are considered");
     else if (next[0])
-        a->documents.failed |= !(a->page = strdup(next));
+        a->page = dc_xstrdup(next);
 }
 
 /*
@@ -235,7 +234,7 @@ static void handle_object_response(const struct dc_answer *answer, struct dc_ex_
     } else {
         keep_object(a, dc_ex_build_object_manifest(part->kind, answer->body));
         if (part->kind == DC_KUBE_SERVICEACCOUNT)
-            a->documents.failed |= !dc_workload_add_pull_secrets(a->wanted, answer->body);
+            dc_workload_add_pull_secrets(a->wanted, answer->body);
     }
     (void)json_array_remove(a->wanted, at);
 }
@@ -301,16 +300,15 @@ bool dc_ex_gather_application(struct dc_view *v, const json_t *export,
         dc_ex_fail_step(failure, v, dc_err_reason(err.kind), err.msg, out);
         return false;
     }
-    if (a->wanted && read_next(export, a, out)) {
+    if (read_next(export, a, out)) {
         out->step = DC_EX_STEP_APPLICATION;
         out->tolerates_4xx = true;
         return false;
     }
     if (a->unnamed > 0)
-        a->documents.failed |=
-            json_array_append_new(a->left_out, json_sprintf("and %zu more", a->unnamed)) != 0;
+        (void)json_array_append_new(a->left_out, json_sprintf("and %zu more", a->unnamed));
     a->unnamed = 0;
-    if (a->wanted && a->left_out && !a->documents.failed)
+    if (!a->documents.failed)
         return true;
     dc_ex_application_done(a);
     out->incomplete = true;
@@ -361,7 +359,7 @@ void dc_ex_report_application(const json_t *export, const json_t *child, struct 
     const char *unexpected = find_unexpected_omission(now);
 
     if (now)
-        out->incomplete |= json_object_set(out->status, "objectsLeftOut", now) != 0;
+        (void)json_object_set(out->status, "objectsLeftOut", now);
     if (unexpected && json_array_size(dc_json_at(export, "spec.include")) > 0 &&
         !json_equal(before, now))
         dc_add_event(out, DC_KUBE_WARNING, "ObjectsLeftOut",

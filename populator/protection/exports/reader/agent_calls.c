@@ -56,10 +56,9 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         dc_describe_reader_source(&volume->reader, volume->volume,
                                   volume->memory->reader.certificate, &reader);
         request->remote = &reader.remote;
-    } else if (dc_volume_message(&objects, &message, &out->failure) == 0) {
-        request->volume = &message.volume;
     } else {
-        return;
+        (void)dc_volume_message(&objects, &message, &out->failure);
+        request->volume = &message.volume;
     }
     request->export_id = volume->id;
     request->generation = volume->plan.generation;

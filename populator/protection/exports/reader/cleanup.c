@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/validity.h"
@@ -105,23 +106,16 @@ static bool stop_next_job(struct dc_view *v, struct cleanup_state *s, struct dc_
     return false;
 }
 
-/* Queues a job to stop. If out of memory, the next orphan search finds it again. */
 static void queue_job_to_stop(struct cleanup_state *s, const char *bundle, const char *node,
                               const char *id, int64_t generation, bool is_deleted)
 {
-    struct unwanted_job *job = malloc(sizeof *job), **last = &s->unwanted;
+    struct unwanted_job *job = dc_xmalloc(sizeof *job), **last = &s->unwanted;
 
-    if (!job)
-        return;
-    *job = (struct unwanted_job){.bundle = bundle ? strdup(bundle) : NULL,
-                                 .node = strdup(node),
-                                 .id = strdup(id),
+    *job = (struct unwanted_job){.bundle = bundle ? dc_xstrdup(bundle) : NULL,
+                                 .node = dc_xstrdup(node),
+                                 .id = dc_xstrdup(id),
                                  .generation = generation,
                                  .is_export_deleted = is_deleted};
-    if ((bundle && !job->bundle) || !job->node || !job->id) {
-        (void)free_job(job);
-        return;
-    }
     while (*last)
         last = &(*last)->next;
     *last = job;

@@ -210,9 +210,8 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
     if (!least || !dc_parse_quantity(least, &bytes) ||
         bytes <= dc_json_quantity(requests, "storage"))
         size = json_object_get(requests, "storage");
-    if (!dc_json_put(metadata, "annotations",
-                     json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
-        return NULL;
+    (void)dc_json_put(metadata, "annotations",
+                      json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true"));
     json_t *spec = json_pack("{sO* sO* s[s] so so}", "storageClassName",
                              dc_json_at(source, "spec.storageClassName"), "volumeMode",
                              dc_json_at(source, "spec.volumeMode"), "accessModes",

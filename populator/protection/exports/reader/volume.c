@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/route.h"
 #include "exports/reader/validity.h"
@@ -105,7 +106,7 @@ static bool may_have_missed_pod(struct dc_view *v, const struct dc_ex_volume *vo
     struct dc_ex_memory *m = volume->memory;
     const char *period = dc_get_unwritten_period(v, volume->claim);
 
-    if (!period || strcmp(period, m->period) == 0)
+    if (strcmp(period, m->period) == 0)
         return false;
     (void)snprintf(m->period, sizeof m->period, "%s", period);
     return !volume->is_protected;
@@ -193,8 +194,8 @@ void dc_ex_memories_done(struct dc_ex_memories *memories)
     free(memories->all);
 }
 
-bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                   struct dc_ex_export *ret, struct dc_outcome *out)
+void dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                   struct dc_ex_export *ret)
 {
     const json_t *snapshot = dc_ex_find_workload(v, export);
     size_t n = json_array_size(dc_json_at(export, "status.servers"));
@@ -203,22 +204,17 @@ bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memorie
         n = DC_MAX(json_array_size(dc_json_at(snapshot, "status.volumes")), 1u);
     if (memories->n != n) {
         dc_ex_memories_done(memories);
-        *memories = (struct dc_ex_memories){.all = calloc(n, sizeof *memories->all)};
-        memories->n = memories->all ? (unsigned)n : 0;
+        *memories = (struct dc_ex_memories){.all = dc_xcalloc(n, sizeof *memories->all),
+                                            .n = (unsigned)n};
     }
     *ret = (struct dc_ex_export){.view = v,
                                  .object = export,
                                  .snapshot = snapshot,
                                  .memories = memories,
-                                 .volumes = calloc(n, sizeof *ret->volumes),
+                                 .volumes = dc_xcalloc(n, sizeof *ret->volumes),
                                  .n = memories->n};
-    if (!memories->all || !ret->volumes) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
-        return false;
-    }
     for (unsigned i = 0; i < n; i++)
         observe_volume(ret, i);
-    return true;
 }
 
 void dc_ex_export_done(struct dc_ex_export *x)

@@ -154,9 +154,9 @@ struct dc_ex_export {
     unsigned n;                   /* At least 1. */
 };
 
-/* Observes all volumes of an export. Returns false and sets out->failure if out of memory. */
-bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                   struct dc_ex_export *ret, struct dc_outcome *out);
+/* Observes all volumes of an export. */
+void dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                   struct dc_ex_export *ret);
 void dc_ex_export_done(struct dc_ex_export *x);
 /*
  * Returns true if some volume's state is unknown, so that the status must not be updated yet.

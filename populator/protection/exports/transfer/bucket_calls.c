@@ -11,6 +11,7 @@
 #include "age/age.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
@@ -179,7 +180,8 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     struct dc_agent_pod agent;
 
     if (!to) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0,
+                      "cannot build the URL of %s from spec.destination.s3", call->object);
         return;
     }
     if (!choose_callee(v, export, bucket, timeout_ms, &agent, failure, out))
@@ -259,16 +261,16 @@ int dc_ex_decode_manifests(bool is_encrypted, const struct dc_ex_bucket *bucket,
         return dc_age_open(bucket->credentials.key, DC_AGE_TEXT, data->data, data->len, ret,
                            err);
     *ret = DC_BUF(data->len);
-    return dc_buf_add(ret, data->data, data->len) ? 0
-                                                  : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    (void)dc_xcheck(dc_buf_add(ret, data->data, data->len) ? ret : NULL);
+    return 0;
 }
 
 char **dc_ex_to_string_array(const json_t *array, size_t *ret_n)
 {
-    char **all = calloc(json_array_size(array) + 1, sizeof *all);
+    char **all = dc_xcalloc(json_array_size(array), sizeof *all);
 
     *ret_n = json_array_size(array);
-    for (size_t i = 0; all && i < *ret_n; i++)
+    for (size_t i = 0; i < *ret_n; i++)
         all[i] = dc_ex_cast_away_const(json_string_value(json_array_get(array, i)));
     return all;
 }

@@ -27,10 +27,6 @@ bool dc_ex_acquire_bucket_pod(struct dc_view *v, const char *ns, uint32_t timeou
     struct bucket_pod *p = dc_wake_or_add(c->work, &dc_ex_bucket_pod_reconciler, ns);
     char text[sizeof failure->text];
 
-    if (!p) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
-        return false;
-    }
     if (dc_call_pod_acquire(v, &p->pod, ret)) {
         p->calls++;
         p->deadline_ms = DC_MAX(p->deadline_ms, v->now_ms + timeout_ms);

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/hex.h"
 #include "base/text/secret_text.h"
@@ -146,12 +147,10 @@ static json_t *make_manifest(const char *base, const char *where, const char *ty
 static json_t *make_link(const struct dc_ex_export *x, const char *gateway, const char *where,
                          const char *ca)
 {
-    dc_autofree char *base =
-        dc_asprintf("%s/v1/export/%s/%s", gateway, dc_namespace(x->object), dc_name(x->object));
+    dc_autofree char *base = dc_xasprintf("%s/v1/export/%s/%s", gateway,
+                                          dc_namespace(x->object), dc_name(x->object));
     dc_autojson json_t *volumes = json_array();
 
-    if (!base)
-        return NULL;
     for (unsigned i = 0; i < x->n; i++)
         if (json_array_append_new(volumes,
                                   json_pack("{ss so}", "name", x->volumes[i].name, "formats",
@@ -214,7 +213,7 @@ static enum dc_ex_token read_token(const json_t *secret, char ret_digest[DC_DIGE
     return DC_EX_TOKEN_READY;
 }
 
-/* Builds a Secret with a random token. Returns NULL if allocation or getrandom() fails. */
+/* Builds a Secret with a random token. Returns NULL if getrandom() fails. */
 static json_t *make_secret(const json_t *export, const char *name)
 {
     unsigned char bytes[TOKEN_BYTES];
@@ -340,9 +339,9 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
         handle_token_response(v, s);
     else if (v->step == DC_EX_STEP_START)
         handle_serve_response(v, s, out);
-    if (dc_ex_handle_step_response(v, export, &s->volumes, out) ||
-        !dc_ex_observe(v, export, &s->volumes, &x, out))
+    if (dc_ex_handle_step_response(v, export, &s->volumes, out))
         return;
+    dc_ex_observe(v, export, &s->volumes, &x);
 
     const struct dc_ex_serving serving = observe_serving(v, export, s, id);
     for (unsigned i = 0; i < x.n; i++)

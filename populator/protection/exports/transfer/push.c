@@ -101,8 +101,7 @@ static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
 
     if (!made)
         made = json_object();
-    if (!dc_json_put(made, "name", json_string(volume->name)))
-        return NULL;
+    (void)dc_json_put(made, "name", json_string(volume->name));
     if (!is_new)
         return dc_steal(made);
     dc_autojson json_t *to = dc_ex_volume_destination(x->object, made);
@@ -270,7 +269,8 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     struct dc_ex_push_request r;
 
     if (chain && !index) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", x->view->key);
+        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0,
+                      "the backup of a workload needs spec.destination.s3");
         return;
     }
     dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain,
@@ -404,10 +404,10 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
 
 /* --- Reserving the prefix --- */
 
-/* Builds the strings for BackupRecord.lineages. Returns NULL if out of memory. */
+/* Builds the strings for BackupRecord.lineages. */
 static json_t *list_lineages(const json_t *definitions)
 {
-    dc_autojson json_t *all = json_array();
+    json_t *all = json_array();
     const json_t *claim;
     size_t i;
 
@@ -415,11 +415,10 @@ static json_t *list_lineages(const json_t *definitions)
         dc_autojson json_t *original = dc_recovery_original(claim);
         const char *lineage = dc_json_str(original, "lineage");
 
-        if (lineage && dc_json_text_is(claim, "kind", "PersistentVolumeClaim") &&
-            json_array_append_new(all, json_sprintf("%s %s", dc_name(claim), lineage)) != 0)
-            return NULL;
+        if (lineage && dc_json_text_is(claim, "kind", "PersistentVolumeClaim"))
+            (void)json_array_append_new(all, json_sprintf("%s %s", dc_name(claim), lineage));
     }
-    return dc_steal(all);
+    return all;
 }
 
 /*
@@ -442,10 +441,6 @@ static void reserve_prefix(struct dc_view *v, const json_t *export, struct push_
     dc_autojson json_t *lineages = list_lineages(definitions);
     dc_autofree char **lines = dc_ex_to_string_array(lineages, &record.n_lineages);
 
-    if (!all || !unwritten || !objects || !absent || !lineages || !lines) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
-        return;
-    }
     if (!dc_ex_get_server_status(export, 0))
         return;
     request.objects = objects;
@@ -685,9 +680,9 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
     if (v->step != DC_EX_STEP_NONE)
         handle_response(v, export, s, out);
     dc_ex_expire_credentials(v, &s->bucket);
-    if (dc_ex_handle_step_response(v, export, &s->volumes, out) ||
-        !dc_ex_observe(v, export, &s->volumes, &x, out))
+    if (dc_ex_handle_step_response(v, export, &s->volumes, out))
         return;
+    dc_ex_observe(v, export, &s->volumes, &x);
 
     const struct dc_ex_pushing pushing = observe_pushing(&x, s);
     for (unsigned i = 0; i < x.n; i++)

@@ -72,9 +72,10 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
             "{ss ss}", "name", volume->name, "leftOut",
             "not known: the node agent is an older version, which exports only disk.img if the "
             "volume has that file; export it again after the upgrade");
-    if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
-                             !dc_json_put(exact, "directory", make_stat(&c->directory))))
-        return NULL;
+    if (c->has_disk_file) {
+        (void)dc_json_put(exact, "file", make_stat(&c->file));
+        (void)dc_json_put(exact, "directory", make_stat(&c->directory));
+    }
     return json_pack("{ss ss sO so*}", "name", volume->name, "contentType",
                      m->tree ? "archive" : "kubevirt", "exact", exact, "leftOut",
                      describe_omissions(volume));
