@@ -31,7 +31,7 @@ static bool check_complete(const json_t *restore, const json_t *contents,
          dc_json_find(volumes, "claimName",
                       dc_json_text_or_empty(restore, "spec.target.name"))))
         return true;
-    (void)dc_wr_refuse(r, "ClaimNotInSnapshot",
+    (void)dc_ws_refuse(r, "ClaimNotInSnapshot",
                        "backup %s is partial, and lacks these PVCs: %.200s. To restore the "
                        "others, list them in claimNames, or add:",
                        dc_json_str(restore, "spec.backup.name"),
@@ -62,11 +62,10 @@ static json_t *list_used_claims(const json_t *restore, const json_t *workload,
     size_t i;
 
     json_array_foreach (json_object_get(contents, "volumes"), i, volume)
-        if (json_array_append_new(claims,
-                                  json_pack("{s{sO sO*}}", "metadata", "name",
-                                            json_object_get(volume, "claimName"), "labels",
-                                            dc_json_at(volume, "claim.metadata.labels"))) != 0)
-            return NULL;
+        (void)json_array_append_new(claims,
+                                    json_pack("{s{sO sO*}}", "metadata", "name",
+                                              json_object_get(volume, "claimName"), "labels",
+                                              dc_json_at(volume, "claim.metadata.labels")));
     return dc_wr_list_target_claims(restore, workload, claims);
 }
 
@@ -74,7 +73,7 @@ static json_t *list_used_claims(const json_t *restore, const json_t *workload,
  * KubeVirt finds a VM's state PVC by its label. An earlier restore may have removed that, and
  * old versions of KubeVirt used a fixed name instead.
  */
-static bool label_vm_state(json_t *claim, const json_t *stored, const json_t *recorded)
+static void label_vm_state(json_t *claim, const json_t *stored, const json_t *recorded)
 {
     const char *vm = dc_json_label(json_object_get(stored, "claim"), DC_LABEL_VM_STATE);
     char legacy[DC_WORKLOAD_SOURCE_SIZE];
@@ -82,8 +81,9 @@ static bool label_vm_state(json_t *claim, const json_t *stored, const json_t *re
     (void)snprintf(legacy, sizeof legacy, DC_LABEL_VM_STATE "-%s", dc_name(recorded));
     if (dc_json_text_is(stored, "claimName", legacy))
         vm = dc_name(recorded);
-    return !vm || dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "labels"),
-                              DC_LABEL_VM_STATE, json_string(vm));
+    if (vm)
+        (void)dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "labels"),
+                          DC_LABEL_VM_STATE, json_string(vm));
 }
 
 /* `pair` is from dc_wr_match_roles(). */
@@ -96,8 +96,7 @@ static json_t *describe_volume(const json_t *pair, const json_t *contents,
     dc_autojson json_t *claim = dc_ws_record_claim(
         present ? present : json_object_get(stored, "claim"), dc_wr_find_volume_of(f, name));
 
-    if (!label_vm_state(claim, stored, json_object_get(contents, "workload")))
-        return NULL;
+    label_vm_state(claim, stored, json_object_get(contents, "workload"));
     return json_pack("{ss sO sO}", "claimName", name, "originalName",
                      json_object_get(stored, "claimName"), "claim", claim);
 }
@@ -121,7 +120,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
     const json_t *volume;
     size_t i;
 
-    if (!pairs || (target_selects && !used))
+    if (!pairs)
         return false;
     json_array_foreach (pairs, i, volume)
         if ((!used || dc_json_strings_contain(used, dc_json_str(volume, "claimName"))) &&
@@ -129,7 +128,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
             return false;
     if (json_object_get(status, "volumes"))
         return true;
-    return dc_wr_refuse(r, "TargetExists",
+    return dc_ws_refuse(r, "TargetExists",
                         "%s exists, and backup %s contains none of its PVCs; to create a copy, "
                         "choose an unused name",
                         dc_workload_source_text(dc_json_at(restore, "spec.target"), target),
@@ -137,7 +136,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
 }
 
 /* Only the VolumeExport knows when the snapshot began. The name has the due time. */
-static bool add_capture_time(json_t *status, const json_t *restore,
+static void add_capture_time(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f)
 {
     const char *name = dc_json_text_or_empty(restore, "spec.backup.name");
@@ -149,8 +148,8 @@ static bool add_capture_time(json_t *status, const json_t *restore,
     char due[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(due_s * 1000, false, due);
-    return (!time && due_s == 0) ||
-           dc_json_put(status, "creationTime", json_string(time ? time : due));
+    if (time || due_s > 0)
+        (void)dc_json_put(status, "creationTime", json_string(time ? time : due));
 }
 
 json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings *f,
@@ -167,7 +166,7 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
     enum dc_kube_kind kind;
 
     if (!workload && dc_wr_get_workload_kind(restore, &kind)) {
-        (void)dc_wr_refuse(r, "TargetNotFound",
+        (void)dc_ws_refuse(r, "TargetNotFound",
                            "%s does not exist in this namespace, and backup %s contains only "
                            "PVCs; restore them with target.kind PersistentVolumeClaim (without "
                            "--to)",
@@ -177,12 +176,12 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
     }
     if (!check_complete(restore, contents, r) ||
         !add_volumes(status, restore, contents, f, r) ||
-        !add_capture_time(status, restore, f) ||
-        (dc_json_bool(contents, "rolling") &&
-         !dc_json_append(status, "sourceIndications",
-                         json_pack("{ss}", "indication", DC_INDICATION_ROLLING))) ||
         (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
         return NULL;
+    add_capture_time(status, restore, f);
+    if (dc_json_bool(contents, "rolling"))
+        (void)dc_json_append(status, "sourceIndications",
+                             json_pack("{ss}", "indication", DC_INDICATION_ROLLING));
     json_t *metadata = json_pack("{ss}", "uid", dc_uid(restore));
     json_t *spec = json_pack("{s{sO* sO*}}", "source", "kind", dc_json_at(workload, "kind"),
                              "name", dc_json_at(workload, "metadata.name"));

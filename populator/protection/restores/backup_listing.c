@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "bucket/object_url.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
@@ -29,14 +30,15 @@ json_t *dc_wr_build_backup_spec(const json_t *restore, const struct dc_wr_findin
         dc_json_str(spec, export ? "destination.encryption.secretRef" : "decryption.secretRef");
 
     if (!bucket) {
-        (void)dc_wr_refuse(r, "BackupNotFound", "%s %s %s", export ? "VolumeExport" : "Import",
+        (void)dc_ws_refuse(r, "BackupNotFound", "%s %s %s", export ? "VolumeExport" : "Import",
                            name,
                            spec ? "does not reference the backups of a schedule"
                                 : "does not exist in this namespace");
         return NULL;
     }
-    dc_autofree char *url = dc_object_url_resolve(dc_json_text_or_empty(bucket, "url"));
-    dc_autojson json_t *import =
+    dc_autofree char *url =
+        dc_xcheck(dc_object_url_resolve(dc_json_text_or_empty(bucket, "url")));
+    json_t *import =
         json_pack("{s{ss sO* sO* sO* sO sO sb}}", "backup", "url", url, "secretRef",
                   json_object_get(bucket, "secretRef"), "serviceAccountName",
                   json_object_get(bucket, "serviceAccountName"), "certConfigMap",
@@ -44,9 +46,9 @@ json_t *dc_wr_build_backup_spec(const json_t *restore, const struct dc_wr_findin
                   dc_json_at(spec, export ? "source.name" : "backup.schedule"), "name",
                   dc_json_at(restore, "spec.backup.name"), "allowMixed", true);
 
-    return !key || dc_json_put(import, "decryption", json_pack("{ss}", "secretRef", key))
-               ? dc_steal(import)
-               : NULL;
+    if (key)
+        (void)dc_json_put(import, "decryption", json_pack("{ss}", "secretRef", key));
+    return import;
 }
 
 const char *dc_wr_format_listing_name(const json_t *restore, char ret[DC_WR_LISTING_NAME_SIZE])
@@ -117,12 +119,12 @@ enum dc_wr_listing dc_wr_check_listing(const json_t *restore, const struct dc_wr
     if (!listing)
         return DC_WR_LISTING_MISSING;
     if (!is_of_backup(listing, spec))
-        (void)dc_wr_refuse(
+        (void)dc_ws_refuse(
             r, "CopyFailed",
             "Import %s, which reads the backup, was modified. Create the restore again",
             dc_name(listing));
     else if (should_stop_waiting(listing, is_overdue))
-        (void)dc_wr_refuse(
+        (void)dc_ws_refuse(
             r, "CopyFailed",
             "nothing was changed, because backup %s cannot be read. Create the "
             "restore again after you have fixed the cause. The last attempt reported: %s",
@@ -130,7 +132,7 @@ enum dc_wr_listing dc_wr_check_listing(const json_t *restore, const struct dc_wr
     else if (!dc_json_has_condition(listing, "Probed"))
         return DC_WR_LISTING_AWAITED;
     else if (!dc_json_at(listing, "status.backup.volumes"))
-        (void)dc_wr_refuse(r, "Refused",
+        (void)dc_ws_refuse(r, "Refused",
                            "the CRD of Imports is older than the controller; ask an "
                            "administrator to upgrade Decant's CRDs");
     else

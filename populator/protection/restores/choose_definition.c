@@ -42,7 +42,7 @@ static const char *get_name_and_tag(const json_t *container)
 }
 
 /* A cluster may pull the same image from another registry, and the earlier one may be gone. */
-static bool restore_images(json_t *wanted, const json_t *recorded, const char *path)
+static void restore_images(json_t *wanted, const json_t *recorded, const char *path)
 {
     json_t *container;
     size_t i;
@@ -52,11 +52,9 @@ static bool restore_images(json_t *wanted, const json_t *recorded, const char *p
                                          dc_json_text_or_empty(container, "name"));
         const char *image = dc_json_str(was, "image");
 
-        if (image && strcmp(get_name_and_tag(was), get_name_and_tag(container)) != 0 &&
-            !dc_json_put(container, "image", json_string(image)))
-            return false;
+        if (image && strcmp(get_name_and_tag(was), get_name_and_tag(container)) != 0)
+            (void)dc_json_put(container, "image", json_string(image));
     }
-    return true;
 }
 
 /* --- Entry points --- */
@@ -75,10 +73,10 @@ json_t *dc_wr_adapt_present_workload(const json_t *status, const json_t *restore
         return dc_steal(wanted);
     if (restores_vm_state(status, wanted) && !dc_vm_update_uuid(wanted, recorded))
         return NULL;
-    if (dc_json_at(restore, "spec.backup") && !dc_json_at(restore, "spec.claimNames") &&
-        (!restore_images(wanted, recorded, "spec.template.spec.containers") ||
-         !restore_images(wanted, recorded, "spec.template.spec.initContainers")))
-        return NULL;
+    if (dc_json_at(restore, "spec.backup") && !dc_json_at(restore, "spec.claimNames")) {
+        restore_images(wanted, recorded, "spec.template.spec.containers");
+        restore_images(wanted, recorded, "spec.template.spec.initContainers");
+    }
     return dc_steal(wanted);
 }
 
@@ -93,9 +91,8 @@ bool dc_wr_adapt_recorded_workload(json_t *wanted, const json_t *status, const j
     /* KubeVirt then clears the condition, whichever PVCs the VM references. */
     if (dc_vm_needs_recovery(f->workload))
         (void)json_object_del(json_object_get(wanted, "spec"), "updateVolumesStrategy");
-    if (!present || (dc_json_at(restore, "spec.claimNames") &&
-                     !dc_wr_keep_other_roles(wanted, status, present)))
-        return false;
+    if (dc_json_at(restore, "spec.claimNames"))
+        dc_wr_keep_other_roles(wanted, status, present);
     /* An undo lacks the state PVC if the restore has created it. */
     return restores_vm_state(status, wanted) || !has_vm_state(f) ||
            dc_json_at(f->snapshot, "spec.undo") || dc_vm_update_uuid(wanted, f->workload);

@@ -196,9 +196,9 @@ static void create_listing(const json_t *restore, const struct dc_wr_findings *f
     const struct dc_wr_memory *m = &s->memory;
 
     if (m->role == DC_WR_ROLE_MISSING) {
-        (void)dc_wr_refuse(r, "PermissionDenied", DC_WR_NOTHING_CHANGED "%s", m->refusal);
+        (void)dc_ws_refuse(r, "PermissionDenied", DC_WR_NOTHING_CHANGED "%s", m->refusal);
     } else if (m->role == DC_WR_ROLE_UNKNOWN && m->verdict != DC_WR_UNTRIED) {
-        (void)dc_wr_refuse(r, "Refused", DC_WR_NOTHING_CHANGED "%s", m->refusal);
+        (void)dc_ws_refuse(r, "Refused", DC_WR_NOTHING_CHANGED "%s", m->refusal);
     } else {
         s->action = DC_WR_BEGIN;
         out->step = ACTED;
@@ -283,7 +283,7 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
     dc_wr_check_metadata_loss(&seen);
     dc_restart_trial_judge(&s->trial, &seen.observed.checks);
     if (s->fence.problem[0])
-        (void)dc_wr_refuse(&seen.observed.objection, "Refused", "%s", s->fence.problem);
+        (void)dc_ws_refuse(&seen.observed.objection, "Refused", "%s", s->fence.problem);
     if (!seen.observed.stopped)
         s->memory.stops = 0;
     dc_wr_plan_next(&seen.observed, &plan);
@@ -302,7 +302,7 @@ static void continue_restore(struct dc_view *v, const json_t *restore,
         plan.reason = "CopyStalled";
 
     dc_autojson json_t *status = dc_wr_build_status(&seen, &plan, v->now);
-    out->incomplete |= !dc_turn_set_queued(status, plan.queued, v->wall_ms);
+    dc_turn_set_queued(status, plan.queued, v->wall_ms);
     if (!dc_status_is_stored(restore, status)) {
         out->is_failing = s->memory.verdict == DC_WR_DENIED;
         set_status(v, restore, dc_steal(status), out);
@@ -334,7 +334,7 @@ static const json_t *find_pending_volume(struct dc_view *v, const char *ns, cons
     return dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(holder, "spec.volumeName"));
 }
 
-static bool add_cached_objects(struct dc_view *v, const json_t *restore,
+static void add_cached_objects(struct dc_view *v, const json_t *restore,
                                struct dc_wr_related *related)
 {
     const json_t *volume;
@@ -345,15 +345,14 @@ static bool add_cached_objects(struct dc_view *v, const json_t *restore,
         const char *copy = dc_json_text_or_empty(volume, "copyName");
         const json_t *pv = find_pending_volume(v, dc_namespace(restore), copy);
 
-        if (pv && !dc_json_put(related->pending_volumes, copy, json_pack("O", pv)))
-            return false;
+        if (pv)
+            (void)dc_json_put(related->pending_volumes, copy, json_pack("O", pv));
     }
     related->classes = dc_view_all(v, DC_KUBE_STORAGECLASS);
     related->csi_drivers = dc_view_all(v, DC_KUBE_CSIDRIVER);
     related->nodes = dc_view_all(v, DC_KUBE_NODE);
     related->copying_snapshot =
         dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT);
-    return related->classes && related->csi_drivers;
 }
 
 static void move_related(struct dc_wr_related *to, struct dc_wr_related *from)
@@ -401,7 +400,7 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore,
         out->step = READ_REFERENCED;
         out->tolerates_4xx = true;
     } else if (dc_json_at(restore, "status.phase")) {
-        out->incomplete |= !add_cached_objects(v, restore, &related);
+        add_cached_objects(v, restore, &related);
         continue_restore(v, restore, &related, s, out);
     } else {
         begin_restore(v, restore, &related, s, out);

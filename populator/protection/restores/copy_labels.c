@@ -98,19 +98,17 @@ static bool leave_services(const struct relabelling *l, const json_t *services)
 
 /* --- Rewriting the copy --- */
 
-static bool rewrite_labels(const struct relabelling *l, json_t *labels)
+static void rewrite_labels(const struct relabelling *l, json_t *labels)
 {
     const char *key;
     json_t *value;
 
     json_object_foreach (l->values, key, value)
-        if (json_equal(json_object_get(labels, key), get_original_value(l, key)) &&
-            json_object_set(labels, key, value) != 0)
-            return false;
-    return true;
+        if (json_equal(json_object_get(labels, key), get_original_value(l, key)))
+            (void)json_object_set(labels, key, value);
 }
 
-static bool rewrite_expression(const struct relabelling *l, const json_t *expression)
+static void rewrite_expression(const struct relabelling *l, const json_t *expression)
 {
     const char *key = dc_json_text_or_empty(expression, "key");
     json_t *values = json_object_get(expression, "values"), *value;
@@ -118,30 +116,27 @@ static bool rewrite_expression(const struct relabelling *l, const json_t *expres
     size_t i;
 
     json_array_foreach (values, i, value)
-        if (changed && json_equal(value, get_original_value(l, key)) &&
-            json_array_set(values, i, changed) != 0)
-            return false;
-    return true;
+        if (changed && json_equal(value, get_original_value(l, key)))
+            (void)json_array_set(values, i, changed);
 }
 
 /* A LabelSelector for the original's pods becomes one for the copy's. Any other one stays. */
-static bool rewrite_selector(const struct relabelling *l, const json_t *selector)
+static void rewrite_selector(const struct relabelling *l, const json_t *selector)
 {
     const json_t *expression;
     size_t i;
 
     if (!dc_selector_matches(selector, l->original))
-        return true;
+        return;
     json_array_foreach (json_object_get(selector, "matchExpressions"), i, expression)
-        if (!rewrite_expression(l, expression))
-            return false;
-    return rewrite_labels(l, json_object_get(selector, "matchLabels"));
+        rewrite_expression(l, expression);
+    rewrite_labels(l, json_object_get(selector, "matchLabels"));
 }
 
 #define REQUIRED  "requiredDuringSchedulingIgnoredDuringExecution"
 #define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
 
-static bool rewrite_scheduling_terms(const struct relabelling *l, const json_t *pod_spec)
+static void rewrite_scheduling_terms(const struct relabelling *l, const json_t *pod_spec)
 {
     static const char *const lists[] = {
         "affinity.podAffinity." REQUIRED, "affinity.podAffinity." PREFERRED,
@@ -151,35 +146,31 @@ static bool rewrite_scheduling_terms(const struct relabelling *l, const json_t *
     size_t i;
 
     for (size_t k = 0; k < DC_LEN(lists); k++)
-        json_array_foreach (dc_json_at(pod_spec, lists[k]), i, term)
-            if (!rewrite_selector(l, json_object_get(term, "labelSelector")) ||
-                !rewrite_selector(l, dc_json_at(term, "podAffinityTerm.labelSelector")))
-                return false;
-    return true;
+        json_array_foreach (dc_json_at(pod_spec, lists[k]), i, term) {
+            rewrite_selector(l, json_object_get(term, "labelSelector"));
+            rewrite_selector(l, dc_json_at(term, "podAffinityTerm.labelSelector"));
+        }
 }
 
-static bool rewrite_items(const struct relabelling *l, const json_t *items, const char *path)
+static void rewrite_items(const struct relabelling *l, const json_t *items, const char *path)
 {
     const json_t *item;
     size_t i;
 
     json_array_foreach (items, i, item)
-        if (!rewrite_labels(l, dc_json_at(item, path)))
-            return false;
-    return true;
+        rewrite_labels(l, dc_json_at(item, path));
 }
 
-static bool rewrite_copy(const struct relabelling *l, const json_t *status)
+static void rewrite_copy(const struct relabelling *l, const json_t *status)
 {
     const json_t *workload = json_object_get(status, "workload");
 
-    return rewrite_labels(l, dc_json_at(workload, "metadata.labels")) &&
-           rewrite_labels(l, dc_json_at(workload, "spec.template.metadata.labels")) &&
-           rewrite_selector(l, dc_json_at(workload, "spec.selector")) &&
-           rewrite_scheduling_terms(l, dc_json_at(workload, "spec.template.spec")) &&
-           rewrite_items(l, dc_json_at(workload, "spec.volumeClaimTemplates"),
-                         "metadata.labels") &&
-           rewrite_items(l, json_object_get(status, "volumes"), "claim.metadata.labels");
+    rewrite_labels(l, dc_json_at(workload, "metadata.labels"));
+    rewrite_labels(l, dc_json_at(workload, "spec.template.metadata.labels"));
+    rewrite_selector(l, dc_json_at(workload, "spec.selector"));
+    rewrite_scheduling_terms(l, dc_json_at(workload, "spec.template.spec"));
+    rewrite_items(l, dc_json_at(workload, "spec.volumeClaimTemplates"), "metadata.labels");
+    rewrite_items(l, json_object_get(status, "volumes"), "claim.metadata.labels");
 }
 
 /* --- NetworkPolicies --- */
@@ -204,7 +195,7 @@ static bool refuse_exposed_copy(const struct relabelling *l, const json_t *polic
     const char *key;
     json_t *value;
 
-    (void)dc_wr_refuse(r, "CopyNotIsolated",
+    (void)dc_ws_refuse(r, "CopyNotIsolated",
                        "NetworkPolicy %.100s isolates the original, but would not select the "
                        "copy. First create an %s policy for pods with the labels",
                        dc_name(policy), direction);
@@ -239,11 +230,13 @@ bool dc_wr_relabel_copy(json_t *status, const struct dc_wr_findings *f, struct d
         dc_name(copy), dc_json_at(f->snapshot, "status.workload.spec.template"), values};
 
     if (f->lacks_network_objects)
-        return dc_wr_refuse(r, "CopyNotIsolated",
+        return dc_ws_refuse(r, "CopyNotIsolated",
                             "Decant cannot list all Services and NetworkPolicies of the "
                             "namespace, so the copy might receive the original's traffic; ask "
                             "an administrator to apply Decant's manifests again");
-    return values && change_selected_labels(&l, dc_json_at(copy, "spec.selector")) &&
-           leave_services(&l, f->services) && rewrite_copy(&l, status) &&
-           check_isolation(&l, dc_json_at(copy, "spec.template"), f->network_policies, r);
+    if (!change_selected_labels(&l, dc_json_at(copy, "spec.selector")) ||
+        !leave_services(&l, f->services))
+        return false;
+    rewrite_copy(&l, status);
+    return check_isolation(&l, dc_json_at(copy, "spec.template"), f->network_policies, r);
 }

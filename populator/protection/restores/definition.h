@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * restores/definition.h - decides which definition a restore gives its target, and writes it.
- * Functions that return false or NULL without a refusal have run out of memory.
+ * Functions that return false or NULL without a refusal have met a malformed manifest.
  */
 #pragma once
 #include "restores/restores.h"
@@ -25,7 +25,7 @@ json_t *dc_wr_copy_with_valid_claims(const json_t *workload);
 json_t *dc_wr_match_roles(const json_t *restore, const json_t *volumes, const json_t *recorded,
                           const json_t *workload, struct dc_ws_refusal *r);
 /* Makes `wanted` use the present PVC for each role that status.volumes leaves out. */
-bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *workload);
+void dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *workload);
 
 /* --- choose_definition.c --- */
 
@@ -52,12 +52,12 @@ void dc_wr_write_definition(struct dc_outcome *out, struct dc_kube_ref target,
 /* Whether the next function needs the revisions of the target's pods. */
 bool dc_wr_tracks_running_template(const json_t *restore);
 /* Sets status.pause and status.runningTemplate. */
-bool dc_wr_record_definition_state(json_t *status, const struct dc_wr_observation *s);
+void dc_wr_record_definition_state(json_t *status, const struct dc_wr_observation *s);
 /* Whether the restore overwrites a pod template that some pods did not run. */
 bool dc_wr_replaces_staged_template(const json_t *restore);
 bool dc_wr_has_partition(const json_t *workload);
 /* Adds the newer template of a partitioned rollout to the status of the undo snapshot. */
-bool dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s);
+void dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s);
 /* Builds the manifest of the existing target for the undo snapshot. */
 json_t *dc_wr_record_previous_workload(const struct dc_wr_observation *s);
 

@@ -46,50 +46,52 @@ static bool has_same_mode(const json_t *claim, const json_t *old)
 /* --- When the restore begins --- */
 
 /* Replaces the value of `key` if the key exists. A NULL value removes the key. */
-static bool replace_existing_value(json_t *map, const char *key, const char *value)
+static void replace_existing_value(json_t *map, const char *key, const char *value)
 {
-    if (!json_object_get(map, key))
-        return true;
-    return value ? dc_json_put(map, key, json_string(value)) : json_object_del(map, key) == 0;
+    if (!value)
+        (void)json_object_del(map, key); /* May be absent. */
+    else if (json_object_get(map, key))
+        (void)dc_json_put(map, key, json_string(value));
 }
 
 /* Separates a renamed PVC from the DataVolume, VM, operator or GitOps tool of the original. */
-static bool detach_from_original_owners(json_t *claim, const char *name, const json_t *target)
+static void detach_from_original_owners(json_t *claim, const char *name, const json_t *target)
 {
     const char *vm = dc_workload_is_vm(target) ? dc_json_str(target, "name") : NULL;
 
     dc_wr_strip_tracking_metadata(claim);
     (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
     dc_remove_own_selector(claim);
-    return replace_existing_value(dc_json_at(claim, "metadata.annotations"),
-                                  DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL) &&
-           replace_existing_value(dc_json_at(claim, "metadata.labels"),
-                                  DC_WORKLOAD_LABEL_STATE_OF, vm) &&
-           (!dc_json_text_is(target, "kind", "PersistentVolumeClaim") ||
-            dc_json_put(claim, "standalone", json_true()));
+    replace_existing_value(dc_json_at(claim, "metadata.annotations"),
+                           DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL);
+    replace_existing_value(dc_json_at(claim, "metadata.labels"), DC_WORKLOAD_LABEL_STATE_OF,
+                           vm);
+    if (dc_json_text_is(target, "kind", "PersistentVolumeClaim"))
+        (void)dc_json_put(claim, "standalone", json_true());
 }
 
 /* Keeps annotations added since the snapshot, such as helm.sh/resource-policy: keep. */
-static bool keep_annotations(json_t *claim, json_t *present)
+static void keep_annotations(json_t *claim, json_t *present)
 {
     json_t *annotations = dc_json_at(present, "metadata.annotations");
 
     (void)json_object_del(annotations, DC_ANNOTATION_LINEAGE); /* May be absent. */
-    return json_object_size(annotations) == 0 ||
-           json_object_update_missing(edit_annotations(claim), annotations) == 0;
+    if (json_object_size(annotations) > 0)
+        (void)json_object_update_missing(edit_annotations(claim), annotations);
 }
 
 /* Decant's selector comes with the source, and the user's manifest may contain both. */
-static bool keep_data_source(json_t *claim, const json_t *present)
+static void keep_data_source(json_t *claim, const json_t *present)
 {
     json_t *spec = json_object_get(claim, "spec");
     json_t *source = dc_json_at(present, "spec.dataSourceRef");
 
     (void)json_object_del(spec, "dataSourceRef"); /* May be absent. */
     dc_remove_own_selector(claim);
-    return (!source || json_object_set(spec, "dataSourceRef", source) == 0) &&
-           (!dc_has_own_selector(present) ||
-            json_object_set(spec, "selector", dc_json_at(present, "spec.selector")) == 0);
+    if (source)
+        (void)json_object_set(spec, "dataSourceRef", source);
+    if (dc_has_own_selector(present))
+        (void)json_object_set(spec, "selector", dc_json_at(present, "spec.selector"));
 }
 
 /*
@@ -104,12 +106,12 @@ static bool keep_spec(json_t *volume, const json_t *present, const json_t *class
     const uint64_t size =
         DC_MAX(dc_json_quantity(volume, "restoreSize"), dc_json_quantity(present, REQUEST));
 
-    if (dc_json_quantity(claim, REQUEST) > size &&
-        json_object_set(volume, "restoreSize", dc_json_at(claim, REQUEST)) != 0)
-        return false;
+    if (dc_json_quantity(claim, REQUEST) > size)
+        (void)json_object_set(volume, "restoreSize", dc_json_at(claim, REQUEST));
     if (!dc_json_find(classes, "metadata.name", class))
         return copy_storage_request(claim, present);
-    return json_object_set(claim, "spec", json_object_get(present, "spec")) == 0;
+    (void)json_object_set(claim, "spec", json_object_get(present, "spec"));
+    return true;
 }
 
 /* An undo brings back the spec of the old PV's PVC, and other volume modes need their own. */
@@ -119,9 +121,10 @@ static bool follow_replaced_pvc(json_t *volume, const json_t *replaced,
     dc_autojson json_t *present = dc_ws_record_claim(replaced, NULL);
     json_t *claim = json_object_get(volume, "claim");
 
-    return present && keep_annotations(claim, present) && keep_data_source(claim, present) &&
-           (dc_json_at(f->snapshot, "spec.undo") || !has_same_mode(claim, present) ||
-            keep_spec(volume, present, f->classes));
+    keep_annotations(claim, present);
+    keep_data_source(claim, present);
+    return dc_json_at(f->snapshot, "spec.undo") || !has_same_mode(claim, present) ||
+           keep_spec(volume, present, f->classes);
 }
 
 bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *taken,
@@ -133,17 +136,20 @@ bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *tak
     const bool is_copy = !dc_json_text_is(taken, "claimName", name);
     json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
 
-    if (!dc_json_put(volume, "claim", claim) ||
+    (void)dc_json_put(volume, "claim", claim);
+    if (!json_is_object(json_object_get(claim, "spec")) ||
         (replaced && !follow_replaced_pvc(volume, replaced, f)))
         return false;
     /* A copy starts its own history, and an Import records that of a backup on the PV. */
     if (is_copy || dc_json_at(restore, "spec.backup"))
         (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_LINEAGE);
     dc_wr_strip_controller_metadata(claim);
-    return (!is_copy ||
-            detach_from_original_owners(claim, name, dc_json_at(restore, "spec.target"))) &&
-           (!class || dc_json_put(json_object_get(claim, "spec"), "storageClassName",
-                                  json_string(class)));
+    if (is_copy)
+        detach_from_original_owners(claim, name, dc_json_at(restore, "spec.target"));
+    if (class)
+        (void)dc_json_put(json_object_get(claim, "spec"), "storageClassName",
+                          json_string(class));
+    return true;
 }
 
 /* --- Until the PVC is created --- */
@@ -167,7 +173,7 @@ static bool should_keep_owner(const struct dc_wr_observation *s, const json_t *o
 }
 
 /* Operators find their PVCs by owner. `source` is the old PVC, the manifest itself, or NULL. */
-static bool record_owners(json_t *claim, const struct dc_wr_observation *s,
+static void record_owners(json_t *claim, const struct dc_wr_observation *s,
                           const json_t *source)
 {
     dc_autojson json_t *owners = json_incref(dc_json_at(source, "metadata.ownerReferences"));
@@ -182,10 +188,8 @@ static bool record_owners(json_t *claim, const struct dc_wr_observation *s,
 
         /* Setting this field can require a permission for the owner. */
         (void)json_object_del(copy, "blockOwnerDeletion");
-        if (!dc_json_append(dc_json_object_at(claim, "metadata"), "ownerReferences", copy))
-            return false;
+        (void)dc_json_append(dc_json_object_at(claim, "metadata"), "ownerReferences", copy);
     }
-    return true;
 }
 
 /* Returns the metadata of the PVC with its managedFields, or NULL if that was not read. */
@@ -214,25 +218,24 @@ static json_t *copy_manager(const json_t *entry, const json_t *claim)
 }
 
 /* If the entries are too large, the fields get no manager, which causes no conflict either. */
-static bool record_managers(json_t *claim, const struct dc_wr_observation *s, const json_t *old)
+static void record_managers(json_t *claim, const struct dc_wr_observation *s, const json_t *old)
 {
     const json_t *entries = dc_json_at(find_metadata(s, old), "metadata.managedFields"), *entry;
     size_t i;
 
     if (!entries)
-        return true;
+        return;
     dc_autojson json_t *kept = json_array();
 
     json_array_foreach (entries, i, entry)
         if (!dc_json_str(entry, "subresource") &&
-            !dc_json_text_is(entry, "manager", DC_CONTROLLER) &&
-            json_array_append_new(kept, copy_manager(entry, claim)) != 0)
-            return false;
+            !dc_json_text_is(entry, "manager", DC_CONTROLLER))
+            (void)json_array_append_new(kept, copy_manager(entry, claim));
     dc_autofree char *text = dc_json_text(kept);
 
     (void)json_object_del(claim, "fieldManagers"); /* May be absent. */
-    return text && (strlen(text) * s->observed.n_volumes > MANAGERS_MAX ||
-                    json_object_set(claim, "fieldManagers", kept) == 0);
+    if (strlen(text) * s->observed.n_volumes <= MANAGERS_MAX)
+        (void)json_object_set(claim, "fieldManagers", kept);
 }
 
 /*
@@ -270,16 +273,17 @@ static const char *find_node(const json_t *nodes, const json_t *pv, const char *
     return n == 1 ? only : NULL;
 }
 
-static bool set_annotation(json_t *claim, const char *key, const char *value)
+static void set_annotation(json_t *claim, const char *key, const char *value)
 {
-    return !value || dc_json_put(edit_annotations(claim), key, json_string(value));
+    if (value)
+        (void)dc_json_put(edit_annotations(claim), key, json_string(value));
 }
 
 /*
  * Kubernetes sets these annotations only on a PVC for which it provisions a volume. TopoLVM
  * finds the PVCs of a deleted node by them.
  */
-static bool record_provisioning(json_t *claim, const struct dc_wr_observation *s,
+static void record_provisioning(json_t *claim, const struct dc_wr_observation *s,
                                 const struct dc_wr_objects *x)
 {
     const char *provisioner = dc_json_annotation(x->pv, DC_ANNOTATION_PROVISIONED_BY);
@@ -290,9 +294,9 @@ static bool record_provisioning(json_t *claim, const struct dc_wr_observation *s
     if (!node && dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"))
         node = find_node(s->related->nodes, x->pv,
                          dc_json_annotation(x->claim, DC_ANNOTATION_SELECTED_NODE));
-    return set_annotation(claim, DC_ANNOTATION_PROVISIONER, provisioner) &&
-           set_annotation(claim, DC_ANNOTATION_BETA_PROVISIONER, provisioner) &&
-           set_annotation(claim, DC_ANNOTATION_SELECTED_NODE, node);
+    set_annotation(claim, DC_ANNOTATION_PROVISIONER, provisioner);
+    set_annotation(claim, DC_ANNOTATION_BETA_PROVISIONER, provisioner);
+    set_annotation(claim, DC_ANNOTATION_SELECTED_NODE, node);
 }
 
 bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, size_t i)
@@ -304,17 +308,19 @@ bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, si
     if (s->observed.phase != DC_WR_IN_PROGRESS || v->claim.is == DC_WR_NEW_CLAIM ||
         v->turn == DC_GROUP_DONE)
         return true;
-    if (!record_provisioning(claim, s, x))
-        return false;
-    if (v->claim.is != DC_WR_OLD)
-        return record_owners(claim, s, s->observed.replacing ? claim : NULL);
+    record_provisioning(claim, s, x);
+    if (v->claim.is != DC_WR_OLD) {
+        record_owners(claim, s, s->observed.replacing ? claim : NULL);
+        return true;
+    }
     /* If the PVC is deleted before the swap, the cause may be that its owners are gone. */
     const bool keeps_owners =
         !v->claim.deleting ||
         (s->observed.replacing && dc_json_at(claim, "metadata.ownerReferences"));
 
-    return record_owners(claim, s, keeps_owners ? x->claim : NULL) &&
-           record_managers(claim, s, x->claim) && record_request(claim, s, x);
+    record_owners(claim, s, keeps_owners ? x->claim : NULL);
+    record_managers(claim, s, x->claim);
+    return record_request(claim, s, x);
 }
 
 /* --- The PVC --- */
@@ -332,9 +338,8 @@ json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
     /* The first dry run has no PV yet, but policies treat a PVC without one differently. */
     if (!pv)
         pv = dc_json_text_or_empty(volume, "copyName");
-    if (!dc_json_put(labels, DC_WR_LABEL_UID, json_string(dc_uid(restore))) ||
-        !dc_json_put(spec, "volumeName", json_string(pv)))
-        return NULL;
+    (void)dc_json_put(labels, DC_WR_LABEL_UID, json_string(dc_uid(restore)));
+    (void)dc_json_put(spec, "volumeName", json_string(pv));
     json_t *metadata =
         json_pack("{ss ss sO sO* sO*}", "name", dc_json_text_or_empty(volume, "claimName"),
                   "namespace", dc_namespace(restore), "labels", labels, "annotations",

@@ -81,25 +81,25 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
     const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
 
     if (!snapshot)
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "SnapshotNotFound",
             "WorkloadSnapshot %s does not exist in this namespace%s. To list the "
             "snapshots, run: kubectl get workloadsnapshots -n %s",
             name, dc_advise_on_removed_schedule(name), dc_namespace(restore));
     if (dc_json_text_is(snapshot, "status.copy.phase", "Stored"))
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "SnapshotNotReady",
             "the data of WorkloadSnapshot %s is only in a bucket, so restore it as "
             "a backup%s",
             name, dc_advise_on_removed_schedule(name));
     if (dc_json_str(snapshot, "spec.schedule"))
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
             "kubectl get workloadsnapshots -n %s",
             name, dc_namespace(snapshot));
     if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
             "use another snapshot",
@@ -150,7 +150,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f,
 
         if (!dc_json_find(volumes, "claimName", claim) &&
             !dc_json_find(volumes, "originalName", claim))
-            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the %s does not contain PVC %s",
+            return dc_ws_refuse(r, "ClaimNotInSnapshot", "the %s does not contain PVC %s",
                                 source, claim);
     }
     if (only_stops_target(restore, f)) {
@@ -159,7 +159,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f,
     }
     if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
-               dc_wr_refuse(
+               dc_ws_refuse(
                    r, "WrongKind",
                    "the %s was taken of a %s, and cannot be restored as a %s; expected "
                    "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
@@ -170,7 +170,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f,
     ret->claim = name;
     ret->only = find_original_pvc(snapshot, ret->chosen, name);
     return ret->only ||
-           dc_wr_refuse(r, "ClaimNotInSnapshot",
+           dc_ws_refuse(r, "ClaimNotInSnapshot",
                         "cannot tell which PVC of the %s to restore as %s; select one with "
                         "claimNames (--pvc)",
                         source, name);
@@ -182,7 +182,7 @@ static bool check_lock(const json_t *restore, const json_t *status,
     const json_t *rival = dc_lock_find_conflict(restore, status, f->restores);
 
     return !rival ||
-           dc_wr_refuse(r, "RestoreInProgress",
+           dc_ws_refuse(r, "RestoreInProgress",
                         "WorkloadRestore %s is restoring the same target or PVCs; create "
                         "this one again when it is complete",
                         dc_json_text_or_empty(rival, "metadata.name"));
@@ -199,15 +199,15 @@ static bool check_target(const json_t *restore, const struct name_mapping *n,
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
     if (f->workload && strcmp(n->from, n->to) != 0)
-        return dc_wr_refuse(r, "TargetExists",
+        return dc_ws_refuse(r, "TargetExists",
                             "%s %s exists, and the snapshot was taken of %s. Restore that "
                             "workload, or choose an unused name",
                             kind, n->to, n->from);
     if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload) && !stops)
-        return dc_wr_refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
+        return dc_ws_refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
                             n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
             dc_json_text_is(f->workload, DC_WHEN_SCALED, "Delete")
                 ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
@@ -233,7 +233,7 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
     bool exists = dc_wr_find_by_name(f->claims, new) != NULL;
 
     if ((exists || dc_wr_find_by_name(f->data_volumes, new)) && strcmp(old, new) != 0)
-        return dc_wr_refuse(r, "ClaimExists",
+        return dc_ws_refuse(r, "ClaimExists",
                             "%s %s exists, and cannot be replaced with the data of PVC %s; "
                             "delete it, or choose "
                             "another name for the target",
@@ -243,7 +243,7 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
         exists && !f->workload && !has_users ? find_pod_using_pvc(f->pods, new) : NULL;
 
     return !user ||
-           dc_wr_refuse(
+           dc_ws_refuse(
                r, "TargetRuns",
                "pod %s uses the PVC %s; stop it, and try again. Decant stops StatefulSets and "
                "Deployments with stopWorkloads (--stop), if it has the role "
@@ -292,7 +292,7 @@ bool dc_wr_check_volume_mode(const json_t *volume, const char *class_name,
     if (!dc_json_text_is(volume, "claim.spec.volumeMode", "Block") ||
         !dc_class_traits(class, NULL).lacks_block_volumes)
         return true;
-    return dc_wr_refuse(r, "CopyFailed",
+    return dc_ws_refuse(r, "CopyFailed",
                         "PVC %s is a Block volume, which StorageClass %s does not support; "
                         "choose another with storageClassName (--storage-class)",
                         dc_json_text_or_empty(volume, "claimName"), class_name);
@@ -408,7 +408,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
 }
 
 /* The manifest of a deleted PVC is taken to be like the PVC in the snapshot. */
-static bool record_moved_fields(const json_t *status, const struct dc_wr_findings *f)
+static void record_moved_fields(const json_t *status, const struct dc_wr_findings *f)
 {
     const json_t *volume;
     size_t i;
@@ -419,11 +419,9 @@ static bool record_moved_fields(const json_t *status, const struct dc_wr_finding
         const json_t *taken =
             dc_json_find(dc_json_at(f->snapshot, "status.volumes"), "claimName", name);
 
-        if (!dc_wr_record_moved_fields(json_object_get(volume, "claim"),
-                                       old ? old : json_object_get(taken, "claim")))
-            return false;
+        dc_wr_record_moved_fields(json_object_get(volume, "claim"),
+                                  old ? old : json_object_get(taken, "claim"));
     }
-    return true;
 }
 
 static void rename_pvc_reference(json_t *object, const char *key, const json_t *taken,
@@ -475,7 +473,7 @@ static json_t *make_workload(const json_t *taken, const struct name_mapping *n)
  * Warns that a renamed VM loses its TPM and UEFI state. KubeVirt finds those files by the VM's
  * name and UUID, and both change.
  */
-static bool warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
+static void warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
 {
     const json_t *volume;
     size_t i;
@@ -483,15 +481,14 @@ static bool warn_of_lost_vm_state(json_t *status, const struct name_mapping *n)
     json_array_foreach (strcmp(n->from, n->to) != 0 ? json_object_get(status, "volumes") : NULL,
                         i, volume)
         if (dc_json_label(json_object_get(volume, "claim"), DC_WORKLOAD_LABEL_STATE_OF))
-            return dc_json_put(
+            (void)dc_json_put(
                 status, "warning",
                 json_string("the copy starts with an empty TPM and without UEFI variables, so "
                             "a disk that is sealed to the TPM needs its recovery key"));
-    return true;
 }
 
 /* A Degraded snapshot or backup can be restored, but the user should know what it lacks. */
-static bool record_source_losses(json_t *status, const json_t *restore,
+static void record_source_losses(json_t *status, const json_t *restore,
                                  const struct dc_wr_findings *f)
 {
     const json_t *export = dc_wr_find_by_name(
@@ -501,7 +498,8 @@ static bool record_source_losses(json_t *status, const json_t *restore,
     const unsigned losses = backup ? dc_losses_from_json(json_object_get(backup, "losses"))
                                    : dc_snapshot_losses(f->snapshot);
 
-    return losses == 0 || dc_json_put(status, "sourceLosses", dc_losses_to_json(losses));
+    if (losses > 0)
+        (void)dc_json_put(status, "sourceLosses", dc_losses_to_json(losses));
 }
 
 static const char *find_operation(const json_t *restore, const struct dc_wr_findings *f)
@@ -533,34 +531,33 @@ static bool add_present_workload(json_t *status, const json_t *restore,
 static bool add_workload(json_t *status, const json_t *restore, const struct name_mapping *n,
                          const struct dc_wr_findings *f)
 {
-    if (!dc_workload_record_run_state(status, f->workload))
-        return false;
+    dc_workload_record_run_state(status, f->workload);
     if (f->workload && json_object_get(status, "operation"))
         return add_present_workload(status, restore, n, f);
     json_t *canary = dc_json_at(f->snapshot, "status.canaryTemplate");
 
-    if (canary && dc_wr_has_partition(f->workload) &&
-        json_object_set(status, "canaryTemplate", canary) != 0)
-        return false;
+    if (canary && dc_wr_has_partition(f->workload))
+        (void)json_object_set(status, "canaryTemplate", canary);
+    if (f->missing)
+        (void)json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing);
     return dc_json_put(status, "workload",
                        make_workload(dc_json_at(f->snapshot, "status.workload"), n)) &&
            (strcmp(n->from, n->to) != 0 ||
             dc_wr_adapt_recorded_workload(json_object_get(status, "workload"), status, restore,
                                           f)) &&
-           dc_wr_add_revisions(status, f->snapshot, f->workload) &&
-           (!f->missing ||
-            json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) == 0);
+           dc_wr_add_revisions(status, f->snapshot, f->workload);
 }
 
 /* The lists of workloads are read only if the restore may stop the users of its PVCs. */
-static bool add_users(json_t *status, const json_t *restore, const struct dc_wr_findings *f)
+static void add_users(json_t *status, const json_t *restore, const struct dc_wr_findings *f)
 {
     dc_autojson json_t *candidates =
         dc_stop_list_candidates(f->workload, f->stateful_sets, f->deployments);
 
-    return candidates &&
-           (!f->stateful_sets || dc_stop_add_users(status, candidates, f->claims, f->pods)) &&
-           (!dc_json_at(restore, "spec.move") || dc_group_assign(status, candidates, f->pods));
+    if (f->stateful_sets)
+        dc_stop_add_users(status, candidates, f->claims, f->pods);
+    if (dc_json_at(restore, "spec.move"))
+        dc_group_assign(status, candidates, f->pods);
 }
 
 static bool check_other_pods(const json_t *status, const json_t *restore,
@@ -568,11 +565,10 @@ static bool check_other_pods(const json_t *status, const json_t *restore,
 {
     struct dc_stop_verdict verdict;
 
-    if (!dc_wr_check_pods_of_move(status, restore, f, &verdict))
-        return false;
+    (void)dc_wr_check_pods_of_move(status, restore, f, &verdict);
     if (verdict.result != DC_STOP_REFUSE)
         return true;
-    return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
+    return dc_ws_refuse(r, verdict.reason, "%s", verdict.message);
 }
 
 static json_t *build_status(const json_t *restore, const struct dc_wr_findings *f,
@@ -586,9 +582,11 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     enum dc_kube_kind kind;
     struct name_mapping n;
 
-    if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
-        !dc_wr_omit_moved_claims(status, restore, f) || !add_users(status, restore, f) ||
-        !check_lock(restore, status, f, r) || !dc_wr_check_repeat(status, restore, f, r) ||
+    if (!find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r))
+        return NULL;
+    dc_wr_omit_moved_claims(status, restore, f);
+    add_users(status, restore, f);
+    if (!check_lock(restore, status, f, r) || !dc_wr_check_repeat(status, restore, f, r) ||
         !check_volume_modes(status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
@@ -599,11 +597,14 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     if (!check_target(restore, &n, f, r) ||
         (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, restore, &n, f)) ||
         (dc_json_at(restore, "spec.move") && !check_other_pods(status, restore, f, r)) ||
-        !check_claims(status, &n, f, r) || !warn_of_lost_vm_state(status, &n) ||
-        (strcmp(n.from, n.to) != 0 && !dc_wr_relabel_copy(status, f, r)) ||
-        !record_moved_fields(status, f) || !dc_wr_add_snapshot_loss(status, f) ||
-        !record_source_losses(status, restore, f) || !dc_wr_add_rolling_notice(status, f))
+        !check_claims(status, &n, f, r) ||
+        (strcmp(n.from, n.to) != 0 && !dc_wr_relabel_copy(status, f, r)))
         return NULL;
+    warn_of_lost_vm_state(status, &n);
+    record_moved_fields(status, f);
+    dc_wr_add_snapshot_loss(status, f);
+    record_source_losses(status, restore, f);
+    dc_wr_add_rolling_notice(status, f);
     return dc_steal(status);
 }
 

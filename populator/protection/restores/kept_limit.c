@@ -63,7 +63,7 @@ static const json_t *select_charged(const struct dc_wr_observation *s,
 
     json_array_foreach (all, i, volume)
         if (matches(volume, text))
-            s->view->incomplete |= json_array_append_new(found, json_pack("O", volume)) != 0;
+            (void)json_array_append_new(found, json_pack("O", volume));
     return dc_view_hold(s->view, found);
 }
 
@@ -163,8 +163,7 @@ static const json_t *list_uncharged(const struct dc_wr_observation *s)
     json_array_foreach (kept, i, each)
         if (!dc_json_find(s->related->claims, "metadata.uid",
                           dc_json_text_or_empty(each, "spec.claimRef.uid")))
-            s->view->incomplete |=
-                json_array_append_new(claims, dc_describe_as_claim(each)) != 0;
+            (void)json_array_append_new(claims, dc_describe_as_claim(each));
     json_array_foreach (s->related->restores, i, each)
         if (dc_json_bool(each, "status.replacing") &&
             dc_json_text_is(each, "status.phase", "InProgress"))

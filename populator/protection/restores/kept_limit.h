@@ -13,6 +13,7 @@
 
 /*
  * Sets s->observed.limit_problem if the old PVs do not fit. An undo that only binds existing
- * PVs always fits. It needs s->view, which it marks as incomplete if out of memory.
+ * PVs always fits. It needs s->view, which it marks as incomplete if another restore's status
+ * lacks the manifest of a PVC.
  */
 void dc_wr_check_kept_limit(struct dc_wr_observation *s);

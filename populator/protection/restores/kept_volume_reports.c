@@ -31,20 +31,18 @@ struct kept_report_state {
     uint64_t count, bytes;
 };
 
-/* Returns the annotation's value, which the caller frees, or NULL if out of memory. */
+/* Returns the annotation's value, which the caller frees. */
 static char *format_report(const json_t *records, const struct kept_report_state *s)
 {
     dc_autojson json_t *report = json_pack("{sI sI s[]}", "count", (json_int_t)s->count,
                                            "bytes", (json_int_t)s->bytes, "volumes");
 
     for (size_t i = 0; i < DC_MIN(s->count, (uint64_t)RECORDS_MAX); i++)
-        if (json_array_append(json_object_get(report, "volumes"), json_array_get(records, i)) !=
-            0)
-            return NULL;
+        (void)json_array_append(json_object_get(report, "volumes"), json_array_get(records, i));
     return json_dumps(report, JSON_COMPACT);
 }
 
-/* Returns the value of DC_ANNOTATION_KEPT_USAGE, "" for none, or NULL if out of memory. */
+/* Returns the value of DC_ANNOTATION_KEPT_USAGE, or "" for none. */
 static char *format_usage(struct dc_view *view, const char *ns)
 {
     const json_t *volumes = dc_list_charged_volumes(view, ns), *volume;
@@ -52,9 +50,8 @@ static char *format_usage(struct dc_view *view, const char *ns)
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (dc_json_text_is(volume, "status.phase", "Released") &&
-            json_array_append_new(claims, dc_describe_as_claim(volume)) != 0)
-            return NULL;
+        if (dc_json_text_is(volume, "status.phase", "Released"))
+            (void)json_array_append_new(claims, dc_describe_as_claim(volume));
     return dc_format_quota_usage(claims);
 }
 
@@ -78,9 +75,8 @@ static void reconcile_namespace(struct dc_view *view, const json_t *ns, void *st
         return;
     dc_autofree char *report = s->count > 0 ? format_report(records, s) : NULL;
     dc_autofree char *text = format_usage(view, s->ns);
-    const char *usage = text && text[0] ? text : NULL;
+    const char *usage = text[0] ? text : NULL;
 
-    out->incomplete |= !text || (s->count > 0 && !report);
     if (!is_published(ns, DC_ANNOTATION_KEPT_VOLUMES, report) ||
         !is_published(ns, DC_ANNOTATION_KEPT_USAGE, usage))
         dc_merge(out, DC_KUBE_NAMESPACE, ns,

@@ -67,7 +67,7 @@ static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_ob
     if (!x->copy || dc_json_text_is(x->copy, "spec.volumeMode", "Block") || is_nfs_or_smb(pv) ||
         !is_copied_by_pod(s, x))
         return;
-    (void)dc_wr_refuse(
+    (void)dc_ws_refuse(
         &s->observed.objection, DC_LOSS_REFUSED,
         "the move would lose metadata: a pod has to copy the files of PVC %.63s, "
         "and cannot see any trusted.* extended attributes. Mainly the layers of container "
@@ -99,7 +99,7 @@ void dc_wr_check_metadata_loss(struct dc_wr_observation *s)
     if (accepts_loss(s->restore))
         return;
     if (s->observed.not_preserved && snapshot && !has_announced_loss(snapshot))
-        (void)dc_wr_refuse(&s->observed.objection, DC_LOSS_REFUSED, "%s. " ADVISE_ACCEPTING,
+        (void)dc_ws_refuse(&s->observed.objection, DC_LOSS_REFUSED, "%s. " ADVISE_ACCEPTING,
                            s->observed.not_preserved);
     /* A move that an earlier release has begun is finished. */
     if (!dc_json_bool(s->restore, "status.refusesLosses"))

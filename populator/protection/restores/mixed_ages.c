@@ -53,8 +53,9 @@ static bool list_future_claims(const struct dc_wr_observation *s,
                       json_object_set(json_object_get(workload, "spec"), "template",
                                       dc_json_at(wanted, "spec.template")) != 0))
         return false;
-    return dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims,
-                                    ret);
+    (void)dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims,
+                                   ret);
+    return true;
 }
 
 static const char *find_unrestored_claim(const struct dc_wr_observation *s, const json_t *names)
@@ -89,7 +90,7 @@ static bool refuse_unused_claim(struct dc_wr_observation *s, const json_t *used)
 
     if (!unused || dc_json_at(s->restore, "spec.claimNames"))
         return false;
-    return !dc_wr_refuse(&s->observed.objection, "VolumesChanged",
+    return !dc_ws_refuse(&s->observed.objection, "VolumesChanged",
                          "the workload would not use the restored PVC %.200s, and would keep "
                          "the newer data of PVC %.200s. Select the PVCs to restore with --pvc "
                          "(spec.claimNames)",
@@ -100,13 +101,13 @@ static bool refuse_unused_claim(struct dc_wr_observation *s, const json_t *used)
  * The PVCs of a backup were matched with the workload when the restore began. A volume
  * migration can begin, end or fail while they are being copied.
  */
-static bool check_roles(struct dc_wr_observation *s)
+static void check_roles(struct dc_wr_observation *s)
 {
     const json_t *matched = dc_json_at(s->restore, "status.workload"), *volume;
     size_t i;
 
     if (!s->workload || !dc_json_at(s->restore, "spec.backup"))
-        return true;
+        return;
     dc_autojson json_t *present = dc_wr_copy_with_valid_claims(s->workload);
 
     json_array_foreach (dc_json_at(matched, "spec.template.spec.volumes"), i, volume) {
@@ -114,12 +115,11 @@ static bool check_roles(struct dc_wr_observation *s)
         const char *is = dc_workload_get_claim_name(dc_wr_find_same_role(present, volume));
 
         if (was && is && strcmp(was, is) != 0)
-            (void)dc_wr_refuse(&s->observed.objection, "VolumesChanged",
+            (void)dc_ws_refuse(&s->observed.objection, "VolumesChanged",
                                "the workload has switched from PVC %.200s to %.200s since the "
                                "restore began",
                                was, is);
     }
-    return present != NULL;
 }
 
 /* --- Other sources --- */
@@ -163,33 +163,23 @@ static const char *find_newer_replica(const struct dc_wr_observation *s)
     return NULL;
 }
 
-static const char *find_excluded_claim(const json_t *snapshot)
-{
-    const json_t *excluded;
-    size_t i;
-
-    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, excluded)
-        if (dc_snapshot_excludes_claim(excluded))
-            return dc_json_str(excluded, "name");
-    return NULL;
-}
-
 bool dc_wr_check_ages(struct dc_wr_observation *s)
 {
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    if (!check_roles(s) || (covers_workload(s) && !list_future_claims(s, &used)))
+    check_roles(s);
+    if (covers_workload(s) && !list_future_claims(s, &used))
         return false;
     if (s->observed.objection.reason || refuse_unused_claim(s, used.claims) ||
         allows_mixed_ages(s))
         return true;
-    const char *name = find_excluded_claim(s->related->snapshot);
+    const char *name = dc_snapshot_missing_claim(s->related->snapshot);
 
     if (!name)
         name =
             covers_workload(s) ? find_unrestored_claim(s, used.claims) : find_newer_replica(s);
     if (name)
-        (void)dc_wr_refuse(&s->observed.objection, "MixedAges",
+        (void)dc_ws_refuse(&s->observed.objection, "MixedAges",
                            "the %s lacks PVC %s, so the workload would start on data of "
                            "different ages. To allow that, add --allow-mixed (spec.allowMixed)",
                            dc_json_at(s->restore, "spec.backup") ? "backup" : "snapshot", name);

@@ -6,6 +6,6 @@
 /*
  * Sets s->observed.objection if the restore leaves a PVC unchanged that belongs with the
  * restored ones, and the user has not allowed that, or if the workload would read other PVCs
- * than the restored ones. Returns false if out of memory.
+ * than the restored ones. Returns false if the status lacks a manifest.
  */
 bool dc_wr_check_ages(struct dc_wr_observation *s);

@@ -62,9 +62,8 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
     const struct dc_stop stop = {
         .operation = begun, .target = f->workload, .workloads = workloads, .pods = f->pods};
 
-    if (!dc_json_put(begun, "status", json_pack("O", status)) || !workloads ||
-        !dc_stop_add_foreign_workloads(status, workloads))
-        return false;
+    (void)dc_json_put(begun, "status", json_pack("O", status));
+    dc_stop_add_foreign_workloads(status, workloads);
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, ret);
     /* Without a time, a pod that is merely slow does not count as failing yet. */
     dc_check_replicas(&stop, 0, ret);
@@ -80,14 +79,14 @@ static bool check_old_claim(const struct move_preparation *m, const json_t *clai
     json_array_foreach (m->f->nodes, i, node)
         is_reachable |= !dc_node_is_down(node) && dc_volume_fits_node(pv, node);
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
-        return dc_wr_refuse(m->refusal, "CannotMove", "PVC %s has no volume to move",
+        return dc_ws_refuse(m->refusal, "CannotMove", "PVC %s has no volume to move",
                             dc_name(claim));
     if (dc_find_owner(claim, "Pod"))
-        return dc_wr_refuse(m->refusal, "CannotMove",
+        return dc_ws_refuse(m->refusal, "CannotMove",
                             "PVC %s is an ephemeral volume, which is deleted with its pod",
                             dc_name(claim));
     if (!is_reachable)
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             m->refusal, "NodeNotReady",
             "no Ready node can read PVC %s; repair its node, or restore a backup",
             dc_name(claim));
@@ -105,17 +104,18 @@ static bool set_size(const struct move_preparation *m, json_t *volume, const jso
     json_t *capacity = dc_json_at(old, "status.capacity.storage");
     json_t *size = dc_json_at(m->restore, "spec.move.size");
 
-    if (size && json_object_set(requests, "storage", size) != 0)
-        return false;
+    if (size)
+        (void)json_object_set(requests, "storage", size);
     if (!is_block || dc_json_quantity(requests, "storage") >=
                          dc_json_quantity(old, "status.capacity.storage"))
         return true;
     if (size)
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             m->refusal, "CannotMove",
             "PVC %s is a Block volume, which cannot shrink; request at least %s", dc_name(old),
             json_string_value(capacity));
-    return json_object_set(volume, "restoreSize", capacity) == 0;
+    (void)json_object_set(volume, "restoreSize", capacity);
+    return true;
 }
 
 static bool prepare_volume(const struct move_preparation *m, json_t *volume)
@@ -128,12 +128,12 @@ static bool prepare_volume(const struct move_preparation *m, json_t *volume)
     if (!check_old_claim(m, old))
         return false;
     if (m->f->classes && !class)
-        return dc_wr_refuse(m->refusal, "CannotMove",
+        return dc_ws_refuse(m->refusal, "CannotMove",
                             "StorageClass \"%s\" does not exist; choose one from: kubectl get "
                             "storageclasses",
                             get_class_name(volume));
     if (class && dc_json_at(m->restore, "spec.move.nodeName") && !lets_pod_choose_node(class))
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             m->refusal, "CannotMove",
             "StorageClass %s chooses the location of its volumes itself; use one "
             "with volumeBindingMode: WaitForFirstConsumer, or specify no node",
@@ -143,8 +143,9 @@ static bool prepare_volume(const struct move_preparation *m, json_t *volume)
         if (dc_claim_selects_volumes(old))
             (void)json_object_del(spec, "selector");
     }
-    return set_size(m, volume, old) &&
-           (!modes || json_object_set(spec, "accessModes", modes) == 0);
+    if (modes)
+        (void)json_object_set(spec, "accessModes", modes);
+    return set_size(m, volume, old);
 }
 
 /* --- The node --- */
@@ -314,11 +315,12 @@ static bool choose_node(const struct move_preparation *m, json_t *volume)
             best = node;
     }
     if (!best)
-        return dc_wr_refuse(m->refusal, "Unschedulable",
+        return dc_ws_refuse(m->refusal, "Unschedulable",
                             "PVC %s cannot be used on %snode %s: %s", claim,
                             wanted ? "" : "any node, such as ", example, obstacle);
-    return !lets_pod_choose_node(find_class(m, volume)) ||
-           dc_json_put(volume, "nodeName", json_string(dc_name(best)));
+    if (lets_pod_choose_node(find_class(m, volume)))
+        (void)dc_json_put(volume, "nodeName", json_string(dc_name(best)));
+    return true;
 }
 
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
@@ -331,27 +333,26 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
     size_t i;
 
     if (f->lacks_fence_policy)
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "CannotMove",
             "the admission policy " DC_WR_FENCE_POLICY " is missing, so a pod "
             "could write during the move; ask an administrator to apply Decant's "
             "manifests again");
     if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload))
-        return dc_wr_refuse(r, "TargetRuns",
+        return dc_ws_refuse(r, "TargetRuns",
                             "VirtualMachine %s is running; stop it, or move its disks without "
                             "downtime with KubeVirt's updateVolumesStrategy: Migration",
                             dc_name(f->workload));
     json_array_foreach (m.volumes, i, volume)
         if (!used || !prepare_volume(&m, volume) || (f->nodes && !choose_node(&m, volume)))
             return false;
-    if (!dc_stop_add_nodes(status, f->pods) ||
-        !dc_json_put(status, "refusesLosses", json_true()))
-        return false;
+    dc_stop_add_nodes(status, f->pods);
+    (void)dc_json_put(status, "refusesLosses", json_true());
     const char *lost = dc_stop_find_lost_node(status, f->nodes);
 
     if (!lost)
         return true;
-    return dc_wr_refuse(r, "NodeNotReady",
+    return dc_ws_refuse(r, "NodeNotReady",
                         "node %s is not Ready, and its pods may still be writing; repair "
                         "the node, or mark it as out of service",
                         lost);

@@ -68,7 +68,7 @@ static void add_field(char list[LIST_SIZE], const char *field)
     (void)snprintf(list + len, LIST_SIZE - len, "%s%s", len > 0 ? "," : "", field);
 }
 
-bool dc_wr_record_moved_fields(json_t *claim, const json_t *old)
+void dc_wr_record_moved_fields(json_t *claim, const json_t *old)
 {
     char list[LIST_SIZE] = "";
 
@@ -81,12 +81,12 @@ bool dc_wr_record_moved_fields(json_t *claim, const json_t *old)
     if (dc_wr_has_moved_field(old, DC_WR_FIELD_SOURCE))
         add_field(list, DC_WR_FIELD_SOURCE);
     if (list[0])
-        return dc_json_put(
+        (void)dc_json_put(
             dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations"),
             DC_WR_ANNOTATION_MOVED, json_string(list));
-    /* The snapshot may have recorded the annotation. */
-    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_WR_ANNOTATION_MOVED);
-    return true;
+    else /* The snapshot may have recorded the annotation. */
+        (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
+                              DC_WR_ANNOTATION_MOVED);
 }
 
 const json_t *dc_wr_find_claim_template(const json_t *workload, const char *claim)

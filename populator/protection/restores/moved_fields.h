@@ -28,9 +28,9 @@ bool dc_wr_is_protected(const json_t *claim);
 bool dc_wr_was_swapped(const json_t *claim);
 /*
  * Annotates `claim`, the manifest of a new PVC, with the fields that differ from `old` or that
- * `old` lists. `old` is NULL for a copy, which has no manifest. Returns false if out of memory.
+ * `old` lists. `old` is NULL for a copy, which has no manifest.
  */
-bool dc_wr_record_moved_fields(json_t *claim, const json_t *old);
+void dc_wr_record_moved_fields(json_t *claim, const json_t *old);
 /* Returns the StatefulSet's volumeClaimTemplate for the PVC of this name, or NULL. */
 const json_t *dc_wr_find_claim_template(const json_t *workload, const char *claim);
 

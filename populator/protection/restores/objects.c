@@ -144,9 +144,8 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
 
     /* dc_create_claim() adds Decant's selector in place of the user's. */
     (void)json_object_del(spec, "selector");
-    if (!dc_json_put(spec, "dataSourceRef",
-                     dc_build_data_source(dc_wr_get_source_kind(restore), name)))
-        return NULL;
+    (void)dc_json_put(spec, "dataSourceRef",
+                      dc_build_data_source(dc_wr_get_source_kind(restore), name));
     json_t *labels = json_pack("{ss ss}", DC_WR_LABEL_UID, get_restore_uid(restore),
                                DC_LABEL_TEMPORARY, "true");
     json_t *metadata =

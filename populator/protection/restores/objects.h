@@ -25,8 +25,8 @@ bool dc_wr_keeps_old_volumes(const json_t *restore);
 enum dc_kube_kind dc_wr_get_source_kind(const json_t *restore);
 
 /*
- * In the functions below, `volume` is an entry of status.volumes, and a NULL result means out
- * of memory.
+ * In the functions below, `volume` is an entry of status.volumes, and a NULL result means that
+ * it lacks a field.
  */
 
 /* Builds the ownerReferences for objects that are deleted with the restore. */
@@ -55,7 +55,7 @@ json_t *dc_wr_build_workload(const json_t *restore);
 
 /* --- final_pvc.c --- */
 
-/* Builds the PVC that gets the new PV. Returns NULL if out of memory. */
+/* Builds the PVC that gets the new PV. Returns NULL if `volume` lacks its spec. */
 json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* --- strip_metadata.c: removing metadata that other controllers would act on --- */
@@ -72,7 +72,7 @@ void dc_wr_strip_tracking_metadata(json_t *object);
 
 /*
  * Builds a JSON Patch that gives the VM the spec of `wanted`, except for the run state. Returns
- * NULL if out of memory.
+ * NULL if `wanted` has no spec.
  */
 json_t *dc_wr_build_vm_spec_patch(const json_t *vm, const json_t *wanted);
 bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted);
@@ -80,7 +80,7 @@ bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted);
 /* Builds a merge patch that makes the VM the owner of this resourceVersion of `object`. */
 json_t *dc_wr_build_vm_owner_patch(const json_t *vm, const json_t *object);
 
-/* Sets a VM manifest to the stopped state. Returns false if out of memory. */
+/* Sets a VM manifest to the stopped state. Returns false if it has no spec. */
 bool dc_wr_halt_vm_manifest(json_t *vm);
 /*
  * Removes unique identifiers from a VM manifest, so that the copy can run beside the original.
@@ -97,7 +97,7 @@ void dc_wr_clear_vm_identity(json_t *vm);
 
 /*
  * `volume` is an entry of status.volumes. Functions that build an object or a patch return NULL
- * if out of memory.
+ * if the status lacks a field that they need.
  */
 
 /* Returns the volume's entry in the restored VM's dataVolumeTemplates (borrowed), or NULL. */
@@ -137,8 +137,8 @@ json_t *dc_wr_state_label_patch(const json_t *claim, const char *vm);
 
 /*
  * Lists the ControllerRevisions to create in status.revisions, and references them in
- * status.workload. `vm` is the existing VM or NULL; a revision that it already uses is
- * reused. Returns false if out of memory.
+ * status.workload. `vm` is the existing VM or NULL; a revision that it already uses is reused.
+ * Returns false if the VM's manifest is malformed.
  */
 bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *vm);
 
@@ -146,8 +146,5 @@ bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *v
 enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *existing,
                                            const json_t *vm);
 
-/*
- * Builds the ControllerRevision for an entry of status.revisions. Returns NULL if out of
- * memory.
- */
+/* Builds the ControllerRevision for an entry of status.revisions. */
 json_t *dc_wr_build_revision(const json_t *restore, const json_t *revision);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "restores/backup.h"
 #include "restores/definition.h"
@@ -117,7 +118,8 @@ static int store_response(struct dc_wr_related *related, size_t i,
         return dc_fail(err, DC_EXHAUSTED, 0, "the namespace has more than %zu %s; delete some",
                        json_array_size(body), dc_kube_resource(reads[i].kind)->plural);
     if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the API server's response about %s is empty",
+                       dc_kube_resource(reads[i].kind)->plural);
     *get_member(related, i) = json_incref(body);
     return 0;
 }
@@ -157,13 +159,8 @@ struct dc_wr_read {
 static void read_object(struct dc_outcome *out, struct dc_wr_related *related,
                         const struct dc_kube_request *request, struct dc_wr_read read)
 {
-    struct dc_wr_read *all = reallocarray(related->reads, related->n_reads + 1, sizeof *all);
-
-    if (!all) {
-        out->incomplete = true;
-        return;
-    }
-    related->reads = all;
+    related->reads =
+        dc_xreallocarray(related->reads, related->n_reads + 1, sizeof *related->reads);
     related->reads[related->n_reads++] = read;
     dc_add_request(out, request, NULL);
 }
@@ -272,8 +269,6 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
         needs_used ? dc_wr_list_target_claims(restore, workload, claims) : NULL;
     size_t i;
 
-    out->incomplete |= related->workload && !workload;
-    out->incomplete |= needs_used && !used && dc_json_str(restore, "spec.target.name");
     read_references(out, restore, related);
     read_network_objects(out, restore, related);
     json_array_foreach (claims, i, each)
@@ -305,7 +300,6 @@ static void read_pod_revisions(struct dc_outcome *out, const json_t *restore,
         return;
     dc_autojson json_t *names = dc_workload_list_revisions(related->workload, related->pods);
 
-    out->incomplete |= !names;
     json_array_foreach (names, i, name) {
         ref.name = json_string_value(name);
         read_named(out, related, REVISION, ref);
@@ -337,33 +331,32 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
     dc_stop_read_objects(restore, out);
 }
 
-static bool add_by_name(json_t **map, json_t *object)
+static void add_by_name(json_t **map, json_t *object)
 {
     if (!*map)
         *map = json_object();
-    return json_object_set(*map, dc_name(object), object) == 0;
+    (void)json_object_set(*map, dc_name(object), object);
 }
 
-static bool append_object(json_t **array, json_t *object)
+static void append_object(json_t **array, json_t *object)
 {
     if (!*array)
         *array = json_array();
-    return json_array_append(*array, object) == 0;
+    (void)json_array_append(*array, object);
 }
 
-/* Returns false if out of memory. */
-static bool store_object(struct dc_wr_related *related, enum purpose purpose, json_t *object)
+static void store_object(struct dc_wr_related *related, enum purpose purpose, json_t *object)
 {
     if (purpose == VOLUME)
-        return add_by_name(&related->volumes, object);
-    if (purpose == CLAIM_METADATA)
-        return add_by_name(&related->claim_metadata, object);
-    if (purpose == REVISION)
-        return add_by_name(&related->revisions, object);
-    if (purpose == UNDO_SNAPSHOT)
-        return add_by_name(&related->undo_snapshots, object);
-    related->has_fence_policy = true;
-    return true;
+        add_by_name(&related->volumes, object);
+    else if (purpose == CLAIM_METADATA)
+        add_by_name(&related->claim_metadata, object);
+    else if (purpose == REVISION)
+        add_by_name(&related->revisions, object);
+    else if (purpose == UNDO_SNAPSHOT)
+        add_by_name(&related->undo_snapshots, object);
+    else
+        related->has_fence_policy = true;
 }
 
 /* Returns a new reference to the items, or NULL if the list was denied or is incomplete. */
@@ -379,7 +372,6 @@ int dc_wr_store_referenced_responses(struct dc_wr_related *related, const json_t
                                      const struct dc_view *v, struct dc_err *err)
 {
     const size_t n = DC_MIN(v->n_answers, related->n_reads);
-    bool stored = true;
 
     related->workloads = json_array();
     related->stop_objects = json_array();
@@ -387,25 +379,25 @@ int dc_wr_store_referenced_responses(struct dc_wr_related *related, const json_t
                               related->stop_objects, err) != 0)
         return -1;
     dc_vm_apply_instance(related->workload, related->stop_objects);
-    for (size_t i = 0; stored && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         const struct dc_answer *a = &v->answers[i];
         const struct dc_wr_read *read = &related->reads[i];
 
         if (read->purpose == REFERENCE) {
-            stored = a->answer != DC_KUBE_NOT_FOUND ||
-                     append_object(&related->missing_references, read->reference);
+            if (a->answer == DC_KUBE_NOT_FOUND)
+                append_object(&related->missing_references, read->reference);
         } else if (read->purpose == SERVICES) {
             related->services = get_all_items(a);
         } else if (read->purpose == NETWORK_POLICIES) {
             related->network_policies = get_all_items(a);
         } else if (a->answer == DC_KUBE_DONE) {
-            stored = store_object(related, read->purpose, a->body);
+            store_object(related, read->purpose, a->body);
         } else if (a->answer != DC_KUBE_NOT_FOUND) {
             *err = a->err;
             return -1;
         }
     }
-    return stored ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+    return 0;
 }
 
 void dc_wr_related_done(struct dc_wr_related *related)

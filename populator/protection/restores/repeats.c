@@ -186,7 +186,7 @@ static enum move_state find_remaining_state(const json_t *restore, const json_t 
                : MOVE_STATES;
 }
 
-bool dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
+void dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f)
 {
     json_t *volumes = json_object_get(status, "volumes");
@@ -197,14 +197,14 @@ bool dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
     for (size_t i = 0; remaining != MOVE_STATES && i < json_array_size(volumes);) {
         const json_t *volume = json_array_get(volumes, i);
 
-        if (get_move_state(restore, volume, f) == remaining)
+        if (get_move_state(restore, volume, f) == remaining) {
             i++;
-        else if (!dc_json_append(status, "alreadyMoved",
-                                 json_incref(json_object_get(volume, "claimName"))) ||
-                 json_array_remove(volumes, i) != 0)
-            return false;
+            continue;
+        }
+        (void)dc_json_append(status, "alreadyMoved",
+                             json_incref(json_object_get(volume, "claimName")));
+        (void)json_array_remove(volumes, i);
     }
-    return true;
 }
 
 /* --- Recording the sources --- */
@@ -246,11 +246,11 @@ static bool refuse_repeat(const json_t *restore, const json_t *volume, struct dc
     const char *backup = dc_json_str(restore, "spec.backup.name");
 
     if (dc_json_at(restore, "spec.move"))
-        return dc_wr_refuse(r, "AlreadyRestored",
+        return dc_ws_refuse(r, "AlreadyRestored",
                             "a move with this name and destination has already moved PVC %s. "
                             "To move it again, choose another name",
                             claim);
-    return dc_wr_refuse(r, "AlreadyRestored",
+    return dc_ws_refuse(r, "AlreadyRestored",
                         "%s %.100s has already been restored to PVC %.100s. To restore it "
                         "again and discard what was written since, add --again, or list the "
                         "PVC's UID %s in spec.replaceClaimUIDs",

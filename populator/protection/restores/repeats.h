@@ -15,7 +15,7 @@
 
 /*
  * Sets "restoredFrom" in `volume`, an entry of status.volumes for the snapshot's entry `taken`.
- * Returns false if out of memory.
+ * Returns false if the text is not valid UTF-8.
  */
 bool dc_wr_record_sources(json_t *volume, const json_t *restore, const json_t *taken,
                           const struct dc_wr_findings *f);
@@ -23,9 +23,9 @@ bool dc_wr_record_sources(json_t *volume, const json_t *restore, const json_t *t
 bool dc_wr_is_copied_again(const json_t *volume);
 /*
  * If a new move continues an earlier one, takes the PVCs that are moved out of status.volumes,
- * and lists them in status.alreadyMoved. Returns false if out of memory.
+ * and lists them in status.alreadyMoved.
  */
-bool dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
+void dc_wr_omit_moved_claims(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f);
 /* Refuses a new restore whose source one of its PVCs has received before. */
 bool dc_wr_check_repeat(const json_t *status, const json_t *restore,

@@ -117,7 +117,7 @@ const json_t *dc_wr_get_cached_listing(struct dc_view *v, const json_t *restore)
 
 /*
  * Updates the manifest in `volume`, a copy of entry i of status.volumes, from the old PVC and
- * the new PV. Returns false if out of memory.
+ * the new PV. Returns false if the manifest has no requests.
  */
 bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, size_t i);
 /*
@@ -130,8 +130,8 @@ void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation
 /* --- swap_checks.c --- */
 
 /*
- * Sets s->observed.checks and s->observed.limit_problem. It needs s->view. Returns false if out
- * of memory.
+ * Sets s->observed.checks and s->observed.limit_problem. It needs s->view. Returns false if the
+ * status lacks the manifest of a PVC.
  */
 bool dc_wr_check_swap(struct dc_wr_observation *s);
 
@@ -143,11 +143,11 @@ void dc_wr_find_undo_snapshot(struct dc_wr_observation *s);
 void dc_wr_observe_undo(struct dc_wr_observation *s);
 /* Returns the undo snapshot if it lists the old PVs and will free them, or else NULL. */
 const json_t *dc_wr_get_undo_record(const struct dc_wr_observation *s);
-/* Builds the undo snapshot's status. Returns NULL if out of memory. */
+/* Builds the undo snapshot's status. */
 json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *now);
-/* Builds the undo WorkloadSnapshot. Returns NULL if out of memory. */
+/* Builds the undo WorkloadSnapshot. */
 json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s);
-/* Sets status.undo. Returns false if out of memory. */
+/* Sets status.undo. Returns false if its message is not valid UTF-8. */
 bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,
                            const struct dc_wr_plan *plan, const char *now);
 
@@ -159,7 +159,7 @@ enum dc_wr_phase dc_wr_parse_phase(const char *name);
 
 /*
  * Builds the status for a plan. It is stored before the plan's action is taken. Returns NULL if
- * out of memory.
+ * a message is not valid UTF-8.
  */
 json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
                            const char *now);

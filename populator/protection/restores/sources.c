@@ -15,17 +15,6 @@
 
 #define REQUEST "spec.resources.requests.storage"
 
-bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
-{
-    va_list args;
-
-    r->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(r->message, sizeof r->message, fmt, args);
-    va_end(args);
-    return false;
-}
-
 bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
 {
     return dc_workload_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
@@ -58,26 +47,25 @@ json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
 
     if (!dc_json_str(restore, "spec.target.name"))
         return json_incref(dc_json_at(restore, "spec.claimNames"));
-    return dc_workload_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used)
-               ? json_incref(used.claims)
-               : NULL;
+    (void)dc_workload_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used);
+    return json_incref(used.claims);
 }
 
-static bool copy_annotation(json_t *manifest, const json_t *claim, const char *key)
+static void copy_annotation(json_t *manifest, const json_t *claim, const char *key)
 {
-    return !dc_json_annotation(claim, key) ||
-           dc_json_put(dc_json_object_at(json_object_get(manifest, "metadata"), "annotations"),
-                       key, json_string(dc_json_annotation(claim, key)));
+    if (dc_json_annotation(claim, key))
+        (void)dc_json_put(
+            dc_json_object_at(json_object_get(manifest, "metadata"), "annotations"), key,
+            json_string(dc_json_annotation(claim, key)));
 }
 
 json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume)
 {
-    dc_autojson json_t *manifest = dc_ws_record_claim(claim, volume);
+    json_t *manifest = dc_ws_record_claim(claim, volume);
 
-    if (!copy_annotation(manifest, claim, DC_ANNOTATION_CONTENT_RECORD) ||
-        !copy_annotation(manifest, claim, DC_ANNOTATION_ACCEPT_VOLUME))
-        return NULL;
-    return dc_steal(manifest);
+    copy_annotation(manifest, claim, DC_ANNOTATION_CONTENT_RECORD);
+    copy_annotation(manifest, claim, DC_ANNOTATION_ACCEPT_VOLUME);
+    return manifest;
 }
 
 static bool add_existing_pvc(json_t *status, const char *name, const struct dc_wr_findings *f,
@@ -86,12 +74,13 @@ static bool add_existing_pvc(json_t *status, const char *name, const struct dc_w
     const json_t *claim = find_named(f->claims, name), *volume = dc_wr_find_volume_of(f, name);
 
     if (!claim)
-        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s does not exist", name);
+        return dc_ws_refuse(r, "ClaimNotFound", "PVC %s does not exist", name);
     if (dc_json_is_deleting(claim))
-        return dc_wr_refuse(r, "ClaimNotFound", DC_TERMINATING_PVC_TEXT, name);
-    return dc_json_append(status, "volumes",
-                          json_pack("{ss so}", "claimName", name, "claim",
-                                    dc_wr_record_claim_with_content(claim, volume)));
+        return dc_ws_refuse(r, "ClaimNotFound", DC_TERMINATING_PVC_TEXT, name);
+    (void)dc_json_append(status, "volumes",
+                         json_pack("{ss so}", "claimName", name, "claim",
+                                   dc_wr_record_claim_with_content(claim, volume)));
+    return true;
 }
 
 json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
@@ -108,20 +97,21 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
 
     (void)dc_workload_source_text(target, text);
     if (dc_wr_get_workload_kind(restore, &kind) && !f->workload)
-        (void)dc_wr_refuse(r, "TargetNotFound", "%s does not exist in this namespace", text);
+        (void)dc_ws_refuse(r, "TargetNotFound", "%s does not exist in this namespace", text);
     else if (json_array_size(names) == 0 || json_array_size(names) > DC_WORKLOAD_VOLUMES)
-        (void)dc_wr_refuse(r, "ClaimNotFound", "%s must have between 1 and %d PVCs", text,
+        (void)dc_ws_refuse(r, "ClaimNotFound", "%s must have between 1 and %d PVCs", text,
                            DC_WORKLOAD_VOLUMES);
     json_array_foreach (names, i, name) {
         if (!r->reason && !dc_json_strings_contain(used, json_string_value(name)))
-            (void)dc_wr_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,
+            (void)dc_ws_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,
                                json_string_value(name));
         if (r->reason || !add_existing_pvc(status, json_string_value(name), f, r))
             return NULL;
     }
-    if (r->reason ||
-        (f->workload && !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))
+    if (r->reason)
         return NULL;
+    if (f->workload)
+        (void)dc_json_put(status, "workload", dc_ws_record_workload(f->workload));
     return json_pack("{s{sO} sO}", "spec", "source", target, "status", status);
 }
 
@@ -154,17 +144,17 @@ static bool add_old_volume(json_t *volume, const json_t *restore, const json_t *
         (!recorded || dc_json_text_is(taken, "claimUID", dc_uid(find_named(f->claims, name))));
 
     if (!is_in_place && !dc_wr_is_old_volume_of(pv, f->snapshot))
-        return dc_wr_refuse(
+        return dc_ws_refuse(
             r, "SnapshotNotReady",
             "the old volume of PVC %s has been restored already, or was deleted", name);
     if (!dc_json_text_is(volume, "claimName", name) ||
         (!is_in_place && must_copy_old_volumes(restore, f)))
         return dc_json_put(volume, "sourceClaimName", json_string(is_in_place ? name : copy));
     (void)json_object_del(volume, "restoreSize"); /* May be absent. */
-    return json_object_update_new(volume,
-                                  json_pack("{sb ss ss ss}", "reused", true, "volumeName",
-                                            dc_name(pv), "copyName", copy, "reclaimPolicy",
-                                            dc_wr_get_own_policy(pv))) == 0;
+    (void)json_object_update_new(volume, json_pack("{sb ss ss ss}", "reused", true,
+                                                   "volumeName", dc_name(pv), "copyName", copy,
+                                                   "reclaimPolicy", dc_wr_get_own_policy(pv)));
+    return true;
 }
 
 bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
@@ -177,8 +167,10 @@ bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t
     if (dc_json_at(f->snapshot, "spec.undo"))
         return add_old_volume(volume, restore, taken, f, r);
     if (claim)
-        return json_object_set(volume, "sourceClaimName", claim) == 0;
-    return !snapshot || json_object_set(volume, "volumeSnapshotName", snapshot) == 0;
+        (void)json_object_set(volume, "sourceClaimName", claim);
+    else if (snapshot)
+        (void)json_object_set(volume, "volumeSnapshotName", snapshot);
+    return true;
 }
 
 bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
@@ -206,7 +198,7 @@ bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const js
                                     dc_json_text_or_empty(pv, "spec.capacity.storage")));
 }
 
-bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
+void dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
 {
     char loss[DC_LOSS_TEXT_SIZE];
     const json_t *volume;
@@ -222,16 +214,17 @@ bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
             pv, find_named(f->classes, dc_json_text_or_empty(pv, "spec.storageClassName")),
             f->csi_drivers);
 
-        if (dc_describe_snapshot_loss(&traits, true, loss))
-            return dc_json_put(status, "notPreserved", json_string(loss));
+        if (dc_describe_snapshot_loss(&traits, true, loss)) {
+            (void)dc_json_put(status, "notPreserved", json_string(loss));
+            return;
+        }
     }
-    return true;
 }
 
-bool dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f)
+void dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f)
 {
-    return json_array_size(json_object_get(status, "volumes")) < 2 ||
-           !dc_json_find(dc_json_at(f->snapshot, "status.sourceIndications"), "indication",
-                         DC_INDICATION_ROLLING) ||
-           dc_json_put(status, "sourceRolling", json_true());
+    if (json_array_size(json_object_get(status, "volumes")) >= 2 &&
+        dc_json_find(dc_json_at(f->snapshot, "status.sourceIndications"), "indication",
+                     DC_INDICATION_ROLLING))
+        (void)dc_json_put(status, "sourceRolling", json_true());
 }

@@ -4,8 +4,8 @@
  * which `decant move --dry-run` also calls.
  *
  * Everything needed from the source is copied into the status, so later steps depend only on
- * the data itself. A function that returns false or NULL has either set refusal->reason, or run
- * out of memory.
+ * the data itself. A function that returns false or NULL has either set refusal->reason, or met
+ * a malformed manifest or invalid UTF-8.
  */
 #pragma once
 #include "restores/moved_fields.h"
@@ -50,9 +50,6 @@ bool dc_wr_check_volume_mode(const json_t *volume, const char *class_name,
 
 /* --- sources.c: live PVCs, snapshots and undo snapshots --- */
 
-/* Sets the refusal, and returns false. */
-bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
 /* Returns true and sets *ret if the target is a workload rather than only PVCs. */
 bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
 /* Whether the target is PVCs, and the workloads that use them are to be stopped. */
@@ -83,9 +80,9 @@ bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t
 bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
                                  const json_t *old, const json_t *pv);
 /* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */
-bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
+void dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
 /* Sets status.sourceRolling if the restored volumes may be from different stops. */
-bool dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f);
+void dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f);
 
 /* --- final_pvc.c: the PVC that gets the new volume --- */
 

@@ -35,25 +35,25 @@ enum dc_wr_phase dc_wr_parse_phase(const char *name)
  * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
  * it replaces, unless Decant has set that policy.
  */
-static bool record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool replacing)
+static void record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool replacing)
 {
     if (!x->pv || dc_json_bool(volume, "reused"))
-        return true;
-    if (!json_object_get(volume, "volumeName") &&
-        (json_object_set(volume, "volumeName", dc_json_at(x->pv, "metadata.name")) != 0 ||
-         json_object_set(volume, "reclaimPolicy", dc_json_at(x->pv, POLICY)) != 0))
-        return false;
-    return replacing || strcmp(dc_wr_get_own_policy(x->old_pv), "Retain") != 0 ||
-           dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
+        return;
+    if (!json_object_get(volume, "volumeName")) {
+        (void)json_object_set(volume, "volumeName", dc_json_at(x->pv, "metadata.name"));
+        (void)json_object_set(volume, "reclaimPolicy", dc_json_at(x->pv, POLICY));
+    }
+    if (!replacing && strcmp(dc_wr_get_own_policy(x->old_pv), "Retain") == 0)
+        (void)dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
 }
 
 /* Only the new PV shows a loss that depends on whether the snapshot's volume still existed. */
-static bool record_loss(json_t *status, const struct dc_wr_objects *x)
+static void record_loss(json_t *status, const struct dc_wr_objects *x)
 {
     const char *loss = dc_json_annotation(x->pv, DC_ANNOTATION_NOT_PRESERVED);
 
-    return !loss || dc_json_bool(x->volume, "reused") ||
-           dc_json_put(status, "notPreserved", json_string(loss));
+    if (loss && !dc_json_bool(x->volume, "reused"))
+        (void)dc_json_put(status, "notPreserved", json_string(loss));
 }
 
 /* The size in a backup is known only once the new PV has been provisioned. */
@@ -81,44 +81,45 @@ static bool is_from_exact_backup(const struct dc_wr_observation *s)
  * Completes the status of a restore that an early release began. That release recorded no UIDs,
  * and its finalizer meant that the workload may have been scaled down.
  */
-static bool record_uids(json_t *status, const struct dc_wr_observation *s)
+static void record_uids(json_t *status, const struct dc_wr_observation *s)
 {
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (s->volumes[i].claim.is == DC_WR_OLD &&
-            !dc_json_put(json_array_get(json_object_get(status, "volumes"), i), "replacedUID",
-                         json_string(dc_uid(s->objects[i].claim))))
-            return false;
-    return (!s->workload ||
-            dc_json_put(status, "targetUID", json_string(dc_uid(s->workload)))) &&
-           dc_json_put(status, "stopped",
-                       json_boolean(s->observed.stopped && !s->observed.state.runs));
+        if (s->volumes[i].claim.is == DC_WR_OLD)
+            (void)dc_json_put(json_array_get(json_object_get(status, "volumes"), i),
+                              "replacedUID", json_string(dc_uid(s->objects[i].claim)));
+    if (s->workload)
+        (void)dc_json_put(status, "targetUID", json_string(dc_uid(s->workload)));
+    (void)dc_json_put(status, "stopped",
+                      json_boolean(s->observed.stopped && !s->observed.state.runs));
 }
 
 /*
  * Records the workload's run state at the time it is stopped. The state at the start of the
  * restore may be hours old.
  */
-static bool record_stop(json_t *status, const struct dc_wr_observation *s,
+static void record_stop(json_t *status, const struct dc_wr_observation *s,
                         const struct dc_wr_plan *plan, const char *now)
 {
-    if (plan->action == DC_WR_STOP && !dc_stop_record_changes(status, &s->stop))
-        return false;
+    if (plan->action == DC_WR_STOP)
+        dc_stop_record_changes(status, &s->stop);
     if (!dc_wr_has_recorded_uids(s->restore) || plan->stopped == s->observed.stopped)
-        return true;
-    if (!plan->stopped)
-        return dc_stop_end(status, now);
-    return dc_stop_begin(
-        status, &s->stop,
-        s->observed.checks.result == DC_STOP_PROCEED ? s->observed.checks.message : "", now);
+        return;
+    if (plan->stopped)
+        dc_stop_begin(status, &s->stop,
+                      s->observed.checks.result == DC_STOP_PROCEED ? s->observed.checks.message
+                                                                   : "",
+                      now);
+    else
+        dc_stop_end(status, now);
 }
 
-static bool record_unrestored_pvcs(json_t *status, const struct dc_wr_observation *s)
+static void record_unrestored_pvcs(json_t *status, const struct dc_wr_observation *s)
 {
     if (s->observed.phase != DC_WR_IN_PROGRESS)
-        return true;
+        return;
     (void)json_object_del(status, "claimsNotRestored"); /* May be absent. */
-    return json_array_size(s->not_restored) == 0 ||
-           json_object_set(status, "claimsNotRestored", s->not_restored) == 0;
+    if (json_array_size(s->not_restored) > 0)
+        (void)json_object_set(status, "claimsNotRestored", s->not_restored);
 }
 
 json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
@@ -128,33 +129,39 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     dc_autojson json_t *status = json_deep_copy(before);
     bool complete = plan->phase == DC_WR_SUCCEEDED;
 
-    if (s->observed.phase == DC_WR_IN_PROGRESS && !dc_wr_has_recorded_uids(s->restore))
-        return record_uids(status, s) ? dc_steal(status) : NULL;
+    if (s->observed.phase == DC_WR_IN_PROGRESS && !dc_wr_has_recorded_uids(s->restore)) {
+        record_uids(status, s);
+        return dc_steal(status);
+    }
     if (is_from_exact_backup(s))
         (void)json_object_del(status, "notPreserved"); /* May be absent. */
     for (size_t i = 0; i < s->observed.n_volumes; i++) {
         json_t *volume = json_array_get(json_object_get(status, "volumes"), i);
 
-        if (!record_new_pv(volume, &s->objects[i], s->observed.replacing) ||
-            !dc_wr_update_manifest(volume, s, i) || !record_loss(status, &s->objects[i]) ||
+        record_new_pv(volume, &s->objects[i], s->observed.replacing);
+        record_loss(status, &s->objects[i]);
+        if (!dc_wr_update_manifest(volume, s, i) ||
             !record_warning(status, s->restore, volume, &s->objects[i]))
             return NULL;
     }
     /* A pod may have gone to another node while the volumes were being provisioned. */
-    if (s->observed.is_move && !plan->replacing && !dc_stop_add_nodes(status, s->related->pods))
+    if (s->observed.is_move && !plan->replacing)
+        dc_stop_add_nodes(status, s->related->pods);
+    record_stop(status, s, plan, now);
+    if (!dc_wr_set_undo_status(status, s, plan, now))
         return NULL;
-    if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
-        !dc_wr_record_definition_state(status, s) ||
-        !dc_wr_set_undo_status(status, s, plan, now) ||
-        !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
-        (plan->fenced != s->observed.fenced &&
-         !dc_json_put(status, "fenced", json_boolean(plan->fenced))) ||
-        (plan->replacing != s->observed.replacing &&
-         !dc_json_put(status, "replacing", json_boolean(plan->replacing))) ||
-        (plan->advances_group && !dc_group_advance(status)) ||
-        (complete && !json_object_get(status, "restoreTime") &&
-         !dc_json_put(status, "restoreTime", json_string(now))) ||
-        !dc_condition_put(status, "Complete", complete ? "True" : "False", plan->reason,
+    record_unrestored_pvcs(status, s);
+    dc_wr_record_definition_state(status, s);
+    (void)dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase)));
+    if (plan->fenced != s->observed.fenced)
+        (void)dc_json_put(status, "fenced", json_boolean(plan->fenced));
+    if (plan->replacing != s->observed.replacing)
+        (void)dc_json_put(status, "replacing", json_boolean(plan->replacing));
+    if (plan->advances_group)
+        dc_group_advance(status);
+    if (complete && !json_object_get(status, "restoreTime"))
+        (void)dc_json_put(status, "restoreTime", json_string(now));
+    if (!dc_condition_put(status, "Complete", complete ? "True" : "False", plan->reason,
                           plan->message, now))
         return NULL;
     return dc_steal(status);

@@ -16,9 +16,9 @@ static const json_t *find_new_volume(const struct dc_wr_objects *x,
     return v->copy.provisioned ? x->pending_pv : NULL;
 }
 
-static bool append_claim(json_t *claims, const json_t *claim)
+static void append_claim(json_t *claims, const json_t *claim)
 {
-    return json_array_append_new(claims, json_pack("O", claim)) == 0;
+    (void)json_array_append_new(claims, json_pack("O", claim));
 }
 
 bool dc_wr_check_swap(struct dc_wr_observation *s)
@@ -35,12 +35,14 @@ bool dc_wr_check_swap(struct dc_wr_observation *s)
         if (v->claim.is == DC_WR_NEW_CLAIM || v->turn == DC_GROUP_DONE ||
             (v->turn == DC_GROUP_LATER && s->observed.stopped))
             continue;
-        if ((v->claim.is == DC_WR_OLD && !append_claim(old_claims, x->claim)) ||
-            (x->copy && !append_claim(copies, x->copy)) ||
-            json_array_append_new(new_claims, dc_wr_build_final_pvc(s->restore, x->volume)) !=
-                0 ||
-            !dc_json_put(volumes, v->name, json_pack("O?", find_new_volume(x, v))))
+        if (json_array_append_new(new_claims, dc_wr_build_final_pvc(s->restore, x->volume)) !=
+            0)
             return false;
+        if (v->claim.is == DC_WR_OLD)
+            append_claim(old_claims, x->claim);
+        if (x->copy)
+            append_claim(copies, x->copy);
+        (void)dc_json_put(volumes, v->name, json_pack("O?", find_new_volume(x, v)));
     }
     if (!s->observed.stopped)
         dc_wr_check_kept_limit(s);

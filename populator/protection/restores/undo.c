@@ -150,11 +150,10 @@ static json_t *make_source(const struct dc_wr_observation *s)
     size_t i;
 
     json_array_foreach (s->related->claims, i, claim)
-        if ((is_changed_by_restore(s, claim) ||
-             (s->observed.is_move && dc_json_find(dc_json_at(s->restore, "status.volumes"),
-                                                  "claimName", dc_name(claim)))) &&
-            !dc_json_append(source, "names", json_string(dc_name(claim))))
-            return NULL;
+        if (is_changed_by_restore(s, claim) ||
+            (s->observed.is_move && dc_json_find(dc_json_at(s->restore, "status.volumes"),
+                                                 "claimName", dc_name(claim))))
+            (void)dc_json_append(source, "names", json_string(dc_name(claim)));
     return dc_steal(source);
 }
 
@@ -201,25 +200,23 @@ json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *n
         json_pack("{ss ss ss ss ss}", "type", "Ready", "status", "True", "reason", "Ready",
                   "lastTransitionTime", now, "message",
                   "the replaced volumes are kept until this snapshot expires or is deleted");
-    dc_autojson json_t *status =
-        json_pack("{ss sb ss ss s[o]}", "phase", "Succeeded", "readyToUse", true, "startTime",
-                  now, "creationTime", now, "conditions", ready);
+    json_t *status = json_pack("{ss sb ss ss s[o]}", "phase", "Succeeded", "readyToUse", true,
+                               "startTime", now, "creationTime", now, "conditions", ready);
     const json_t *claim, *entry;
     size_t i;
 
     json_array_foreach (dc_json_at(s->undo, "status.volumes"), i, entry)
-        if (is_moved(s, entry) && !dc_json_append(status, "volumes", json_deep_copy(entry)))
-            return NULL;
+        if (is_moved(s, entry))
+            (void)dc_json_append(status, "volumes", json_deep_copy(entry));
     json_array_foreach (s->related->claims, i, claim)
-        if (is_changed_by_restore(s, claim) && !dc_wr_is_rolling_back(&s->observed) &&
-            !dc_json_append(status, "volumes", record_volume(s, claim)))
-            return NULL;
-    if (s->workload && !(dc_json_put(status, "workload", dc_wr_record_previous_workload(s)) &&
-                         dc_wr_record_canary(status, s)))
-        return NULL;
-    return dc_workload_add_revisions(status, s->workload, s->related->revisions)
-               ? dc_steal(status)
-               : NULL;
+        if (is_changed_by_restore(s, claim) && !dc_wr_is_rolling_back(&s->observed))
+            (void)dc_json_append(status, "volumes", record_volume(s, claim));
+    if (s->workload) {
+        (void)dc_json_put(status, "workload", dc_wr_record_previous_workload(s));
+        dc_wr_record_canary(status, s);
+    }
+    dc_workload_add_revisions(status, s->workload, s->related->revisions);
+    return status;
 }
 
 bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,

@@ -19,24 +19,21 @@ static json_t *finish_patch(struct dc_kube_patch *p)
     return body;
 }
 
-/*
- * Returns a copy of the spec of `wanted` with the current run state of `vm`, or NULL if
- * out of memory.
- */
+/* Returns a copy of the spec of `wanted` with the current run state of `vm`. */
 static json_t *make_spec(const json_t *vm, const json_t *wanted)
 {
     static const char *const members[] = {"running", "runStrategy"};
     const json_t *now = json_object_get(vm, "spec");
-    dc_autojson json_t *spec = json_deep_copy(json_object_get(wanted, "spec"));
+    json_t *spec = json_deep_copy(json_object_get(wanted, "spec"));
 
     for (size_t i = 0; i < 2; i++) {
         json_t *value = json_object_get(now, members[i]);
 
         (void)json_object_del(spec, members[i]); /* May be absent. */
-        if (value && json_object_set(spec, members[i], value) != 0)
-            return NULL;
+        if (value)
+            (void)json_object_set(spec, members[i], value);
     }
-    return dc_steal(spec);
+    return spec;
 }
 
 json_t *dc_wr_build_vm_spec_patch(const json_t *vm, const json_t *wanted)

@@ -46,18 +46,23 @@ static bool add_pair(struct matching *m, const char *claim, json_t *stored, bool
     const char *name = dc_json_text_or_empty(stored, "claimName");
     json_t *rival = dc_json_find(m->pairs, "claimName", claim);
 
-    if (!rival)
-        return json_array_append_new(
-                   m->pairs, json_pack("{ss sO}", "claimName", claim, "stored", stored)) == 0;
+    if (!rival) {
+        (void)json_array_append_new(m->pairs,
+                                    json_pack("{ss sO}", "claimName", claim, "stored", stored));
+        return true;
+    }
     if (json_object_get(rival, "stored") == stored || (chosen && !has_role))
         return true;
     const bool is_chosen = dc_json_strings_contain(chosen, name);
 
-    if (is_chosen != dc_json_strings_contain(chosen, get_stored_name(rival)))
-        return !is_chosen || json_object_set(rival, "stored", stored) == 0;
+    if (is_chosen != dc_json_strings_contain(chosen, get_stored_name(rival))) {
+        if (is_chosen)
+            (void)json_object_set(rival, "stored", stored);
+        return true;
+    }
     if (chosen && !is_chosen && !dc_json_strings_contain(chosen, claim))
         return true;
-    return dc_wr_refuse(m->refusal, "VolumesChanged",
+    return dc_ws_refuse(m->refusal, "VolumesChanged",
                         "PVC %.150s has taken the place of both %.150s and %.150s in the "
                         "backup. Select one of these two with --pvc (spec.claimNames)",
                         claim, get_stored_name(rival), name);
@@ -87,7 +92,9 @@ static bool add_successors(struct matching *m, json_t *stored, json_t *without_r
             return false;
         has_role |= claim != NULL;
     }
-    return has_role || json_array_append(without_role, stored) == 0;
+    if (!has_role)
+        (void)json_array_append(without_role, stored);
+    return true;
 }
 
 /* The names of a StatefulSet's own PVCs contain their roles, so they never change. */
@@ -100,8 +107,6 @@ json_t *dc_wr_match_roles(const json_t *restore, const json_t *volumes, const js
     json_t *stored;
     size_t i;
 
-    if (recorded && !present)
-        return NULL;
     json_array_foreach (volumes, i, stored)
         if (!add_successors(&m, stored, without_role))
             return NULL;
@@ -113,14 +118,15 @@ json_t *dc_wr_match_roles(const json_t *restore, const json_t *volumes, const js
 
 /* --- Selected PVCs of a snapshot --- */
 
-static bool copy_data_volume_template(json_t *wanted, const json_t *workload, const char *name)
+static void copy_data_volume_template(json_t *wanted, const json_t *workload, const char *name)
 {
     const json_t *present =
         dc_json_find(dc_json_at(workload, "spec.dataVolumeTemplates"), "metadata.name", name);
 
     dc_vm_remove_data_volume_template(wanted, name);
-    return !present || dc_json_append(json_object_get(wanted, "spec"), "dataVolumeTemplates",
-                                      json_deep_copy(present));
+    if (present)
+        (void)dc_json_append(json_object_get(wanted, "spec"), "dataVolumeTemplates",
+                             json_deep_copy(present));
 }
 
 static bool is_left_out(const json_t *status, const char *claim)
@@ -141,7 +147,7 @@ static const json_t *find_replacement(const json_t *volume, const json_t *status
                : NULL;
 }
 
-bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *workload)
+void dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *workload)
 {
     json_t *volumes = dc_json_at(wanted, VOLUMES), *volume;
     size_t i;
@@ -156,10 +162,9 @@ bool dc_wr_keep_other_roles(json_t *wanted, const json_t *status, const json_t *
     json_array_foreach (volumes, i, volume) {
         const json_t *present = find_replacement(volume, status, workload);
 
-        if (present && (!copy_data_volume_template(wanted, workload,
-                                                   dc_workload_get_claim_name(present)) ||
-                        json_array_set_new(volumes, i, json_deep_copy(present)) != 0))
-            return false;
+        if (present) {
+            copy_data_volume_template(wanted, workload, dc_workload_get_claim_name(present));
+            (void)json_array_set_new(volumes, i, json_deep_copy(present));
+        }
     }
-    return true;
 }

@@ -52,16 +52,10 @@ static bool is_written(const struct dc_wr_observation *s)
 
 /* --- Waiting for Kubernetes --- */
 
-static bool is_observed(const json_t *workload)
-{
-    return dc_json_int(workload, "status.observedGeneration") >=
-           dc_json_int(workload, "metadata.generation");
-}
-
 /* With the strategy Recreate, the new ReplicaSet is created only when all old pods are gone. */
 static bool has_replica_set(const json_t *deployment)
 {
-    return is_observed(deployment) &&
+    return dc_is_generation_observed(deployment) &&
            (!dc_json_text_is(deployment, "spec.strategy.type", "Recreate") ||
             dc_json_int(deployment, "status.updatedReplicas") > 0 ||
             dc_json_int(deployment, "status.replicas") +
@@ -78,7 +72,7 @@ bool dc_wr_has_partition(const json_t *workload)
 static bool awaits_current_revision(const struct dc_wr_observation *s)
 {
     return s->observed.replacing && dc_json_int(s->workload, "spec.replicas") == 0 &&
-           dc_wr_has_partition(s->workload) && !is_observed(s->workload);
+           dc_wr_has_partition(s->workload) && !dc_is_generation_observed(s->workload);
 }
 
 static bool lacks_canary(const struct dc_wr_observation *s)
@@ -162,33 +156,32 @@ bool dc_wr_tracks_running_template(const json_t *restore)
            !dc_json_bool(restore, "status.replacing");
 }
 
-static bool record_running_template(json_t *status, const struct dc_wr_observation *s)
+static void record_running_template(json_t *status, const struct dc_wr_observation *s)
 {
     const json_t *own = dc_json_at(s->workload, "spec.template");
     struct dc_running_revision running;
 
     if (!own || !dc_wr_tracks_running_template(s->restore))
-        return true;
-    if (!dc_workload_find_running_revision(s->workload, s->related->pods, s->related->revisions,
-                                           &running))
-        return false;
+        return;
+    dc_workload_find_running_revision(s->workload, s->related->pods, s->related->revisions,
+                                      &running);
     dc_autojson json_t *template = running.template;
 
     (void)json_object_del(status, "runningTemplate"); /* May be absent. */
-    return json_equal(template, own) ||
-           json_object_set(status, "runningTemplate", template) == 0;
+    if (!json_equal(template, own))
+        (void)json_object_set(status, "runningTemplate", template);
 }
 
-bool dc_wr_record_definition_state(json_t *status, const struct dc_wr_observation *s)
+void dc_wr_record_definition_state(json_t *status, const struct dc_wr_observation *s)
 {
     const char *step = find_pause_step(s);
 
     if (s->observed.phase != DC_WR_IN_PROGRESS || !s->stop.target)
-        return true;
+        return;
     (void)json_object_del(status, "pause"); /* May be absent. */
-    return record_running_template(status, s) &&
-           (!step[0] || dc_wr_keeps_definition(s->restore) ||
-            dc_json_put(status, "pause", json_string(step)));
+    record_running_template(status, s);
+    if (step[0] && !dc_wr_keeps_definition(s->restore))
+        (void)dc_json_put(status, "pause", json_string(step));
 }
 
 bool dc_wr_replaces_staged_template(const json_t *restore)
@@ -196,11 +189,11 @@ bool dc_wr_replaces_staged_template(const json_t *restore)
     return dc_json_at(restore, "status.runningTemplate") && !dc_wr_keeps_definition(restore);
 }
 
-bool dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s)
+void dc_wr_record_canary(json_t *undo_status, const struct dc_wr_observation *s)
 {
-    return !dc_wr_replaces_staged_template(s->restore) || !dc_wr_has_partition(s->workload) ||
-           json_object_set(undo_status, "canaryTemplate",
-                           dc_json_at(s->workload, "spec.template")) == 0;
+    if (dc_wr_replaces_staged_template(s->restore) && dc_wr_has_partition(s->workload))
+        (void)json_object_set(undo_status, "canaryTemplate",
+                              dc_json_at(s->workload, "spec.template"));
 }
 
 json_t *dc_wr_record_previous_workload(const struct dc_wr_observation *s)
@@ -208,8 +201,7 @@ json_t *dc_wr_record_previous_workload(const struct dc_wr_observation *s)
     dc_autojson json_t *workload = dc_wr_copy_with_valid_claims(s->workload);
     json_t *template = dc_json_at(s->restore, "status.runningTemplate");
 
-    if (template &&
-        json_object_set(json_object_get(workload, "spec"), "template", template) != 0)
-        return NULL;
+    if (template)
+        (void)json_object_set(json_object_get(workload, "spec"), "template", template);
     return dc_ws_record_workload(workload);
 }

@@ -52,10 +52,9 @@ static json_t *build_status(struct scene *s, struct dc_ws_refusal *refusal)
         .imports = dc_view_hold(s->view, scene_list(s, DC_KUBE_IMPORT)),
         .exports = dc_view_hold(s->view, scene_list(s, DC_KUBE_VOLUMEEXPORT)),
         .volumes = s->objects};
-    json_t *status;
+    json_t *status = dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", refusal);
 
-    SCENE_CALL(status = dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", refusal));
-    s->lacked_memory = !status && !refusal->reason;
+    scene_add(s, !status && !refusal->reason, "failure");
     assert_non_null(memchr(refusal->message, '\0', sizeof refusal->message));
     scene_add(s, refusal->reason, "%s", refusal->reason);
     scene_add(s, !strstr(refusal->message, dc_json_text_or_empty(s->objects, "says")), "%s",
@@ -253,7 +252,7 @@ static const struct scene_case a_backup_is_pinned_and_never_empty[] = {
 
 SCENE_TEST(a_backup_is_pinned_and_never_empty, FROM_BACKUP, describe_details);
 
-/* --- Without memory --- */
+/* --- The backup in the form of a snapshot --- */
 
 static void describe_backup(struct scene *s)
 {
@@ -265,9 +264,9 @@ static void describe_backup(struct scene *s)
     dc_autojson json_t *described = NULL, *spec = NULL;
     struct dc_ws_refusal refusal = {0};
 
-    SCENE_CALL(described = dc_wr_describe_backup(scene_get(s, "r"), &f, &refusal));
-    SCENE_CALL(spec = dc_wr_build_backup_spec(scene_get(s, "r"), &f, &refusal));
-    s->lacked_memory = (!described || !spec) && !refusal.reason;
+    described = dc_wr_describe_backup(scene_get(s, "r"), &f, &refusal);
+    spec = dc_wr_build_backup_spec(scene_get(s, "r"), &f, &refusal);
+    scene_add(s, (!described || !spec) && !refusal.reason, "failure");
     scene_add(s, true, "volumes=%zu", json_array_size(dc_json_at(described, "status.volumes")));
     scene_add(s, dc_json_at(described, "status.workload"), "workload");
     scene_add(s, dc_json_at(described, "status.creationTime"), "time");
@@ -280,25 +279,23 @@ static void describe_backup(struct scene *s)
     scene_add(s, vm, "state=%s", vm);
 }
 
-static const struct scene_case no_part_of_a_backup_is_dropped_without_memory[] = {
-    {"a workload", LOW_MEMORY "e.spec.destination.encryption.secretRef=k",
-     "volumes=2 workload time key"},
-    {"a rolling backup", LOW_MEMORY LISTED "rolling=true", "volumes=2 workload time rolling"},
+static const struct scene_case no_part_of_a_backup_is_dropped[] = {
+    {"a volume without a manifest", LISTED "volumes.1.claim=null", "failure volumes=0"},
+    {"a workload without a spec", "db=null " LISTED "workload.spec=null", "failure volumes=0"},
+    {"a workload", "e.spec.destination.encryption.secretRef=k", "volumes=2 workload time key"},
+    {"a rolling backup", LISTED "rolling=true", "volumes=2 workload time rolling"},
     {"a PVC that was split",
-     LOW_MEMORY THEN(ROLE("a", "data"), ROLE("b", "data")) NOW(ROLE("a", "x"), ROLE("b", "y")),
+     THEN(ROLE("a", "data"), ROLE("b", "data")) NOW(ROLE("a", "x"), ROLE("b", "y")),
      "volumes=3 workload time"},
-    {"a state PVC whose label was removed",
-     LOW_MEMORY LISTED "volumes.0.claim#" DC_LABEL_VM_STATE "=db",
+    {"a state PVC whose label was removed", LISTED "volumes.0.claim#" DC_LABEL_VM_STATE "=db",
      "volumes=2 workload time state=db"},
-    {"one from before that label",
-     LOW_MEMORY LISTED "volumes.0.claimName=persistent-state-for-db",
+    {"one from before that label", LISTED "volumes.0.claimName=persistent-state-for-db",
      "volumes=2 workload time state=db"},
-    {"a workload in a namespace",
-     LOW_MEMORY OF_NAMESPACE TEMPLATES LISTED "volumes.1.claimName=d-db-3",
+    {"a workload in a namespace", OF_NAMESPACE TEMPLATES LISTED "volumes.1.claimName=d-db-3",
      "volumes=1 workload time"},
 };
 
-SCENE_TEST(no_part_of_a_backup_is_dropped_without_memory, FROM_BACKUP, describe_backup);
+SCENE_TEST(no_part_of_a_backup_is_dropped, FROM_BACKUP, describe_backup);
 
 /* --- The listing --- */
 

@@ -51,11 +51,10 @@ static void choose_definition(struct scene *s)
                                          hold_in_view(s, scene_list(s, DC_KUBE_VOLUMEEXPORT)),
                                      .volumes = s->objects};
     struct dc_ws_refusal refusal = {0};
-    dc_autojson json_t *status = NULL;
+    dc_autojson json_t *status =
+        dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", &refusal);
 
-    SCENE_CALL(status = dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", &refusal));
-    s->lacked_memory = !status && !refusal.reason;
-    scene_add(s, !status, "%s", refusal.message);
+    scene_add(s, !status, "%s", refusal.reason ? refusal.message : "failure");
     scene_add(s, dc_json_at(status, "operation") && dc_json_at(status, "targetUID"), "kept");
     describe_workload(s, json_object_get(status, "workload"));
 }
@@ -105,11 +104,12 @@ static void choose_definition(struct scene *s)
     "state.spec.volumeName=pv pv.kind=PersistentVolume "
 
 static const struct scene_case a_backup_brings_the_uuid_of_its_tpm_state[] = {
-    {"the VM was recreated", LOW_MEMORY, "uuid=old root"},
+    {"the VM was recreated", "", "uuid=old root"},
     {"it has that UUID", "db." UUID "=old", "kept uuid=old root"},
     {"the backup has none", IN_BACKUP "workload." UUID "=null", "uuid=" LEGACY_UUID " root"},
     {"the VM has none either", "db." UUID "=null " IN_BACKUP "workload." UUID "=null", "kept root"},
     {"only the VM has none", "db." UUID "=null", "uuid=old root"},
+    {"the VM is malformed", "db." SPEC "domain=x", "failure"},
     {"the state is left out", PICK("root"), "kept uuid=new root"},
     {"only the state is restored", PICK("state"), "uuid=old root"},
     {"the backup is of another VM", IN_BACKUP "workload.metadata.name=web", "kept uuid=new root"},
@@ -127,21 +127,23 @@ SCENE_TEST(a_backup_brings_the_uuid_of_its_tpm_state,
 static const struct scene_case a_snapshot_leaves_what_belongs_to_other_pvcs[] = {
     {"all PVCs are restored", HAS_STATE MIGRATED, "uuid=old root"},
     {"the VM is created without a UUID",
-     LOW_MEMORY "db=null " IN_SNAPSHOT "workload." UUID "=null",
+     "db=null " IN_SNAPSHOT "workload." UUID "=null",
      "uuid=" LEGACY_UUID " root"},
     {"its copy is", "db=null r.spec.target.name=twin " IN_SNAPSHOT "workload." UUID "=null",
      "twin-root"},
-    {"the present state stays", LOW_MEMORY HAS_STATE PICK("root"), "uuid=new root"},
+    {"the present state stays", HAS_STATE PICK("root"), "uuid=new root"},
+    {"the snapshot's VM is malformed",
+     HAS_STATE PICK("root") IN_SNAPSHOT "workload." SPEC "domain=x", "failure"},
     {"the VM has no state", PICK("root") "other.kind=PersistentVolumeClaim", "uuid=old root"},
     {"the present disk stays",
-     LOW_MEMORY MIGRATED PICK("state") HAD_TEMPLATES(NAMED("root")), "uuid=old mig dv=mig"},
+     MIGRATED PICK("state") HAD_TEMPLATES(NAMED("root")), "uuid=old mig dv=mig"},
     {"it has no dataVolumeTemplate",
      MIGRATED PICK("state") HAD_TEMPLATES(NAMED("root")) "db.spec.dataVolumeTemplates=null",
      "uuid=old mig"},
     {"an unchanged disk keeps the snapshot's dataVolumeTemplate",
      MIGRATED PICK("state") TWO_DISKS("mig", "logs") "db.spec.dataVolumeTemplates=null",
      "uuid=old mig logs dv=logs"},
-    {"two disks have exchanged their PVCs", LOW_MEMORY PICK("state") TWO_DISKS("logs", "root"),
+    {"two disks have exchanged their PVCs", PICK("state") TWO_DISKS("logs", "root"),
      "uuid=old logs root dv=logs dv=root"},
     {"a disk has the PVC that another one has left", PICK("state") TWO_DISKS("logs", "mig"),
      "uuid=old logs mig dv=logs dv=mig"},
@@ -202,15 +204,14 @@ static void adapt_present_workload(struct scene *s)
 {
     const struct dc_wr_findings f = {.snapshot = scene_get(s, "snapshot"),
                                      .workload = scene_get(s, "db")};
-    dc_autojson json_t *wanted = NULL;
+    dc_autojson json_t *wanted = dc_wr_adapt_present_workload(NULL, scene_get(s, "r"), &f);
 
-    SCENE_CALL(wanted = dc_wr_adapt_present_workload(NULL, scene_get(s, "r"), &f));
-    s->lacked_memory = !wanted;
+    assert_non_null(wanted);
     describe_workload(s, wanted);
 }
 
-static const struct scene_case no_image_is_dropped_without_memory[] = {
-    {"a backup", LOW_MEMORY "r.spec.backup={}", "root init=init:1 a/db:1 node2"},
+static const struct scene_case no_image_is_dropped[] = {
+    {"a backup", "r.spec.backup={}", "root init=init:1 a/db:1 node2"},
 };
 
 /* --- Writing it --- */
@@ -357,6 +358,6 @@ SCENE_TEST(a_snapshot_brings_images_only_with_its_definition,
            SNAPSHOT("Deployment") IMAGES("db.", "2") IMAGES(IN_SNAPSHOT "workload.", "1"),
            choose_definition);
 
-SCENE_TEST(no_image_is_dropped_without_memory,
+SCENE_TEST(no_image_is_dropped,
            SNAPSHOT("Deployment") IMAGES("db.", "2") IMAGES(IN_SNAPSHOT "workload.", "1"),
            adapt_present_workload);

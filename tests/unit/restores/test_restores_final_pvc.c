@@ -54,11 +54,10 @@ static void begin(struct scene *s)
         .claims = dc_view_hold(s->view, scene_list(s, DC_KUBE_PVC)),
         .classes = dc_view_hold(s->view, scene_list(s, DC_KUBE_STORAGECLASS))};
     dc_autojson json_t *volume = json_deep_copy(json_object_get(s->objects, "entry"));
-    bool is_added;
+    const bool is_added =
+        dc_wr_add_manifest(volume, scene_get(s, "r"), json_object_get(s->objects, "taken"), &f);
 
-    SCENE_CALL(is_added = dc_wr_add_manifest(volume, scene_get(s, "r"),
-                                             json_object_get(s->objects, "taken"), &f));
-    s->lacked_memory = !is_added;
+    scene_add(s, !is_added, "failure");
     if (is_added)
         show_fields(s, volume);
 }
@@ -72,22 +71,20 @@ static void begin(struct scene *s)
 #define SPEC(class, pvc, copy) "storageClassName=" class " storage=" pvc " storage=" copy
 
 static const struct scene_case the_pvc_keeps_its_spec[] = {
-    {"the driver has rounded up", LOW_MEMORY "entry.restoreSize='10Gi'",
-     SPEC("later", "2Gi", "10Gi")},
+    {"the driver has rounded up", "entry.restoreSize='10Gi'", SPEC("later", "2Gi", "10Gi")},
     {"it was expanded", "data." REQUEST "='5Gi' entry.restoreSize='2Gi'",
      SPEC("later", "5Gi", "5Gi")},
-    {"it has shrunk", LOW_MEMORY "data." REQUEST "='1Gi'", SPEC("later", "1Gi", "2Gi")},
+    {"it has shrunk", "data." REQUEST "='1Gi'", SPEC("later", "1Gi", "2Gi")},
     {"it has shrunk, and was rounded up before",
      "data." REQUEST "='1Gi' entry.restoreSize='3Gi'", SPEC("later", "1Gi", "3Gi")},
     {"the sizes differ only in their unit", "data." REQUEST "='1Gi' entry.restoreSize='2048Mi'",
      SPEC("later", "1Gi", "2048Mi")},
-    {"it does not exist", LOW_MEMORY "data=null entry.restoreSize='10Gi'",
-     SPEC("earlier", "2Gi", "10Gi")},
-    {"its StorageClass does not exist", LOW_MEMORY "later=null data." REQUEST "='5Gi'",
+    {"it does not exist", "data=null entry.restoreSize='10Gi'", SPEC("earlier", "2Gi", "10Gi")},
+    {"its StorageClass does not exist", "later=null data." REQUEST "='5Gi'",
      SPEC("earlier", "5Gi", "5Gi")},
     {"it has another volume mode", "data.spec.volumeMode=Filesystem data." REQUEST "='5Gi'",
      SPEC("earlier", "2Gi", "2Gi")},
-    {"the user chooses a StorageClass", LOW_MEMORY "r.spec.storageClassName=chosen",
+    {"the user chooses a StorageClass", "r.spec.storageClassName=chosen",
      SPEC("chosen", "2Gi", "2Gi")},
     {"an undo goes back", "snapshot.spec.undo={} data." REQUEST "='5Gi'",
      SPEC("earlier", "2Gi", "2Gi")},
@@ -107,33 +104,40 @@ SCENE_TEST(the_pvc_keeps_its_spec, BEGIN SHOW_SPEC, begin);
 #define LINEAGE       "taken.claim@" DC_ANNOTATION_LINEAGE "=l "
 
 static const struct scene_case its_other_metadata_comes_from_the_snapshot[] = {
-    {"labels", LOW_MEMORY "taken.claim#a=then data#a=now data#b=now", "labels={a:then}"},
+    {"labels", "taken.claim#a=then data#a=now data#b=now", "labels={a:then}"},
     {"labels of controllers", "taken.claim#" DC_PREFIX "x=y", ""},
     {"annotations", "taken.claim@a=then data@a=now data@b=now", "annotations={a:then,b:now}"},
+    {"one added annotation", "data@b=now", "annotations={b:now}"},
     {"its history", LINEAGE, "annotations={" DC_ANNOTATION_LINEAGE ":l}"},
     {"the history of the replaced data", "data@" DC_ANNOTATION_LINEAGE "=l", ""},
-    {"the snapshot's manifest is damaged", "taken.claim=damaged data@b=now", "out-of-memory"},
+    {"the snapshot's manifest is damaged", "taken.claim=damaged data@b=now", "failure"},
+    {"its spec is damaged", "taken.claim.spec=damaged data=null", "failure"},
+    {"it has no request, and the PVC's class is gone",
+     "taken.claim.spec.resources=null later=null", "failure"},
     {"the history of a backup", LINEAGE "r.spec.backup={}", ""},
     {"the history of a copy", LINEAGE RENAMED, ""},
-    {"it has a source", LOW_MEMORY "later=null data.spec.dataSourceRef=now",
-     "dataSourceRef=now"},
+    {"it has a source", "later=null data.spec.dataSourceRef=now", "dataSourceRef=now"},
+    {"it is missing", "data=null taken.claim.spec.dataSourceRef=then", "dataSourceRef=then"},
     {"it has none", "later=null taken.claim.spec.dataSourceRef=then", ""},
-    {"it has Decant's selector", LOW_MEMORY SHOW_SELECTOR "later=null data" OWN_SELECTOR,
+    {"it has Decant's selector", SHOW_SELECTOR "later=null data" OWN_SELECTOR,
      "selector={matchLabels:{" DC_LABEL_TEMPORARY ":none}}"},
     {"it had that selector", SHOW_SELECTOR "later=null taken.claim" OWN_SELECTOR, ""},
     {"it had one of the user's", SHOW_SELECTOR "later=null taken.claim.spec.selector=own",
      "selector=own"},
+    {"it has one of the user's", SHOW_SELECTOR "later=null data.spec.selector=own", ""},
     {"a copy loses Decant's selector", SHOW_SELECTOR RENAMED "taken.claim" OWN_SELECTOR, ""},
     {"a workload's copy",
      RENAMED VM_DISK "taken.claim#app=db taken.claim.spec.dataSourceRef=then "
                      "taken.claim@argocd.argoproj.io/tracking-id=t",
      "labels={app:db}"},
-    {"a VM's copy",
-     LOW_MEMORY RENAMED VM_DISK "r.spec.target={'kind':'VirtualMachine','name':'vm'}",
+    {"a VM's copy", RENAMED VM_DISK "r.spec.target={'kind':'VirtualMachine','name':'vm'}",
      "labels={" DC_WORKLOAD_LABEL_STATE_OF ":vm} annotations={" DC_ANNOTATION_CDI_POPULATED_FOR
      ":other}"},
     {"another disk of it", RENAMED "r.spec.target={'kind':'VirtualMachine','name':'vm'}", ""},
-    {"a copy for no workload", LOW_MEMORY RENAMED OF_PVCS "taken.claim#operator=db", ""},
+    {"that disk has a label",
+     RENAMED "r.spec.target={'kind':'VirtualMachine','name':'vm'} taken.claim#app=db",
+     "labels={app:db}"},
+    {"a copy for no workload", RENAMED OF_PVCS "taken.claim#operator=db", ""},
     {"a PVC in its own place", OF_PVCS "taken.claim#operator=db", "labels={operator:db}"},
 };
 
@@ -161,10 +165,9 @@ static void update(struct scene *s)
     pad_managers(s);
     observe_restore(s, &seen);
     dc_autojson json_t *volume = json_deep_copy(seen.objects[0].volume);
-    bool is_updated;
+    const bool is_updated = dc_wr_update_manifest(volume, &seen, 0);
 
-    SCENE_CALL(is_updated = dc_wr_update_manifest(volume, &seen, 0));
-    s->lacked_memory = !is_updated;
+    scene_add(s, !is_updated, "failure");
     if (is_updated && json_object_get(s->objects, "padding"))
         scene_add(s, dc_json_at(volume, "claim.fieldManagers"), "recorded");
     else if (is_updated)
@@ -179,8 +182,7 @@ static void update(struct scene *s)
 
 static const struct scene_case it_keeps_its_lasting_owners[] = {
     {"an operator",
-     LOW_MEMORY OWNERS(
-         "{'kind':'Cluster','name':'db','controller':true,'blockOwnerDeletion':true}"),
+     OWNERS("{'kind':'Cluster','name':'db','controller':true,'blockOwnerDeletion':true}"),
      "ownerReferences=[{controller:true,kind:Cluster,name:db}]"},
     {"owners that come and go",
      OWNERS("{'kind':'StatefulSet'},{'kind':'DataVolume'},{'kind':'Pod'},{'kind':'Cluster'}"),
@@ -195,7 +197,7 @@ static const struct scene_case it_keeps_its_lasting_owners[] = {
     {"its recorded owners may be gone", RECORDED OWNERS("{'kind':'Cluster'}") "data" DELETING,
      ""},
     {"it is moved, and has been deleted since", GROUP_1 RECORDED "data=null", EARLIER},
-    {"the swap has deleted it", LOW_MEMORY REPLACING RECORDED "data=null", EARLIER},
+    {"the swap has deleted it", REPLACING RECORDED "data=null", EARLIER},
     {"somebody else has created it", REPLACING RECORDED "data.metadata.uid=other", EARLIER},
     {"the new PVC exists", RECORDED REBOUND, EARLIER},
     {"the restore has failed", RECORDED "r.status.phase=Failed", EARLIER},
@@ -220,8 +222,8 @@ SCENE_TEST(it_keeps_its_lasting_owners, RESTORE "show=['pvc.metadata.ownerRefere
 
 static const struct scene_case it_records_its_field_managers[] = {
     {"those of the PVC itself",
-     LOW_MEMORY KNOWN MANAGERS("{'manager':'helm','time':'t'},{'manager':'decant-controller'},"
-                               "{'manager':'k','subresource':'status'}"),
+     KNOWN MANAGERS("{'manager':'helm','time':'t'},{'manager':'decant-controller'},"
+                    "{'manager':'k','subresource':'status'}"),
      "fieldManagers=[{manager:helm}]"},
     {"they were not read", KNOWN, "fieldManagers=[earlier]"},
     {"those of another PVC were read",
@@ -241,9 +243,9 @@ SCENE_TEST(it_records_its_field_managers, RESTORE "show=['volume.claim.fieldMana
 #define RAISED "data." REQUEST "='2Gi' "
 
 static const struct scene_case it_follows_a_raised_request[] = {
-    {"the new PV is large enough", LOW_MEMORY RAISED, "storage=2Gi"},
+    {"the new PV is large enough", RAISED, "storage=2Gi"},
     {"it is too small", "data." REQUEST "='3Gi'", "storage=1Gi"},
-    {"the manifest is damaged", RAISED VOLUME "claim.spec={}", "out-of-memory"},
+    {"the manifest is damaged", RAISED VOLUME "claim.spec={}", "failure"},
     {"there is none yet", RAISED "new=null", "storage=1Gi"},
     {"the request is the same", "data." REQUEST "='1024Mi'", "storage=1Gi"},
     {"a move", RAISED MOVE, "storage=2Gi"},
@@ -264,9 +266,9 @@ SCENE_TEST(it_follows_a_raised_request,
 #define NODE(name)   "annotations={" DC_ANNOTATION_SELECTED_NODE ":" name "}"
 
 static const struct scene_case its_node_and_provisioner_are_those_of_the_new_pv[] = {
-    {"the provisioner", LOW_MEMORY "new@" DC_ANNOTATION_PROVISIONED_BY "=p",
+    {"the provisioner", "new@" DC_ANNOTATION_PROVISIONED_BY "=p",
      "annotations={" DC_ANNOTATION_BETA_PROVISIONER ":p," DC_ANNOTATION_PROVISIONER ":p}"},
-    {"the PV is on one node", LOW_MEMORY ON("'b'"), NODE("b")},
+    {"the PV is on one node", ON("'b'"), NODE("b")},
     {"the old PV was on another", ON("'b'") WAS_ON("a"), NODE("b")},
     {"the old node can reach it", ON("'a','b'") WAS_ON("b"), NODE("b")},
     {"several other nodes can", ON("'a','b'") WAS_ON("c"), ""},
@@ -282,17 +284,13 @@ SCENE_TEST(its_node_and_provisioner_are_those_of_the_new_pv,
 
 static void build(struct scene *s)
 {
-    dc_autojson json_t *pvc = NULL;
-
-    SCENE_CALL(
-        pvc = dc_wr_build_final_pvc(
-            scene_get(s, "r"), json_array_get(dc_json_at(s->objects, "r.status.volumes"), 0)));
-    s->lacked_memory = !pvc;
+    dc_autojson json_t *pvc = dc_wr_build_final_pvc(
+        scene_get(s, "r"), json_array_get(dc_json_at(s->objects, "r.status.volumes"), 0));
     add_json(s, "pvc", pvc);
 }
 
 static const struct scene_case it_references_the_new_pv_and_the_restore[] = {
-    {"it has no metadata", LOW_MEMORY,
+    {"it has no metadata", "",
      "pvc={apiVersion:v1,kind:PersistentVolumeClaim,metadata:{labels:{" DC_WR_LABEL_UID
      ":r},name:data,namespace:n},spec:{volumeName:new}}"},
     {"a dry run before the PV exists", VOLUME "volumeName=null",

@@ -21,7 +21,7 @@ static void describe_objection(struct scene *s)
         seen.related = &related;
         seen.workload = NULL;
     }
-    SCENE_CALL(s->lacked_memory = !dc_wr_check_ages(&seen));
+    scene_add(s, !dc_wr_check_ages(&seen), "failure");
     dc_wr_check_metadata_loss(&seen);
     scene_add(s, objection->reason, "%s", objection->reason);
     scene_add(s, !strstr(objection->message, dc_json_text_or_empty(s->objects, "says")), "%s",
@@ -44,7 +44,7 @@ static void describe_objection(struct scene *s)
 #define LISTED "r.spec.claimNames=['d-db-0'] "
 
 static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
-    {"all replicas are restored", LOW_MEMORY, ""},
+    {"all replicas are restored", "", ""},
     {"a replica was added", "db.spec.replicas=2 " ADDED "says='lacks PVC d-db-1'", "MixedAges"},
     {"it was scaled down again", ADDED, "MixedAges"},
     {"the user allows it", ADDED "r.spec.allowMixed=true", ""},
@@ -52,7 +52,7 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"the command has listed them", ADDED LISTED "r.spec.allowMixed=false", "MixedAges"},
     {"a backup lacks the replica", BACKUP ADDED "more.metadata.creationTimestamp=a says=backup",
      "MixedAges"},
-    {"the restored template drops a newer PVC", LOW_MEMORY "db." LOGS, ""},
+    {"the restored template drops a newer PVC", "db." LOGS, ""},
     {"a backup leaves the template", BACKUP "db." LOGS, "MixedAges"},
     {"the restored template needs a PVC", "r.status.workload." LOGS, "MixedAges"},
     {"a deleted workload would",
@@ -69,8 +69,7 @@ static const struct scene_case no_workload_starts_on_pvcs_of_mixed_age[] = {
     {"the PVC of a removed replica counts as used",
      BACKUP "r.spec.allowMixed=true " VOLUME "claimName=d-db-5", ""},
     {"a volume has got another PVC meanwhile",
-     LOW_MEMORY BACKUP LISTED
-     "db." ROLE("new") "r.status.workload." ROLE("old") "says='old to new'",
+     BACKUP LISTED "db." ROLE("new") "r.status.workload." ROLE("old") "says='old to new'",
      "VolumesChanged"},
     {"it has not", BACKUP LISTED "db." ROLE("old") "r.status.workload." ROLE("old"), ""},
     {"a snapshot switches it back", LISTED "db." ROLE("new") "r.status.workload." ROLE("old"),

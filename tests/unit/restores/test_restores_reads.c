@@ -252,9 +252,7 @@ SCENE_TEST(every_wait_under_the_fence_has_a_deadline, RESTORE UNDER_FENCE, let_t
 
 static void answer_reads(struct scene *s, bool shows_kinds)
 {
-    s->lacked_memory |= s->out.incomplete;
-    if (s->lacked_memory)
-        dc_outcome_done(&s->out);
+    assert_false(s->out.incomplete);
     scene_answer_requests(s);
     for (size_t i = 0; i < s->view->n_answers; i++) {
         const struct dc_kube_request *r = &s->out.requests[i];
@@ -294,20 +292,21 @@ static void list_reads(struct scene *s)
 
     dc_wr_read_namespace(&s->out, restore);
     answer_reads(s, dc_json_int(s->objects, "round") == 1);
-    SCENE_CALL(rc = dc_wr_store_namespace_responses(&related, restore, s->view, &err));
+    rc = dc_wr_store_namespace_responses(&related, restore, s->view, &err);
     if (rc == 0) {
-        SCENE_CALL(dc_wr_read_referenced_objects(&s->out, restore, &related));
+        dc_wr_read_referenced_objects(&s->out, restore, &related);
         answer_reads(s, dc_json_int(s->objects, "round") == 2);
-        SCENE_CALL(
-            rc = dc_wr_store_referenced_responses(&related, scene_get(s, "r"), s->view, &err));
+        rc = dc_wr_store_referenced_responses(&related, scene_get(s, "r"), s->view, &err);
     }
     assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
-    s->lacked_memory |= err.kind == DC_NO_MEMORY;
+
     scene_add(s, rc != 0, "error=%s", dc_err_name(err.kind));
     scene_add(s, json_object_get(related.volumes, "old"), "found=old");
     scene_add(s, json_array_size(related.workloads) > 0, "found=db");
     scene_add(s, json_object_get(related.revisions, "a"), "found=revision");
     scene_add(s, json_object_get(related.undo_snapshots, "undo"), "found=undo");
+    assert_true(!dc_json_bool(s->objects, "needsMetadata") ||
+                json_object_get(related.claim_metadata, "data"));
     scene_add(s, related.has_fence_policy, "found=fence");
     scene_add(s, related.services, "found=services");
     scene_add(s, related.network_policies, "found=policies");
@@ -349,15 +348,19 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"it does not look again", "round=1 " OF_PVCS,
      ALWAYS "clones datavolumes n snapshot found=old"},
     {"it reads those that it has recorded",
-     LOW_MEMORY NOT_COPIED OF_PVCS
-     "r.status.workload=null "
-     "r.status.workloads=[{'kind':'StatefulSet','name':'db','uid':'db'}]",
+     NOT_COPIED OF_PVCS "r.status.workload=null "
+                        "r.status.workloads=[{'kind':'StatefulSet','name':'db','uid':'db'}]",
      "db found=db"},
-    {"the new and the old PV", LOW_MEMORY, "new old data found=old"},
+    {"the new and the old PV", "", "new old data found=old"},
     {"a moved PVC is not read again", GROUP_1, ""},
     {"a new restore reads a VM's instance",
      NEW_RESTORE "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine", "db"},
     {"there is no old PVC", "data=null", "new"},
+    {"a VM's instance is denied",
+     NEW_RESTORE "r.spec.target.kind=VirtualMachine db.kind=VirtualMachine "
+                 "read.virtualmachineinstances=denied",
+     "db " DENIED},
+    {"the old PVC's metadata is kept", "needsMetadata=true", "new old data found=old"},
     {"a list fails", "read.pods=denied", DENIED},
     {"the PVs fail", "read.persistentvolumes=denied", "new old data " DENIED},
     {"the old PV does not matter yet", NOT_COPIED, ""},
@@ -371,13 +374,12 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "r.status.revisions=[{'name':'a'},{'name':'in/valid'}] db.spec.preference.revisionName=b",
      "a b"},
     {"an existing undo snapshot is kept",
-     LOW_MEMORY NOT_COPIED "r.status.undo.snapshotName=undo undo.kind=WorkloadSnapshot",
+     NOT_COPIED "r.status.undo.snapshotName=undo undo.kind=WorkloadSnapshot",
      "undo found=undo"},
     {"an existing revision is kept",
-     LOW_MEMORY NOT_COPIED "r.status.revisions=[{'name':'a'}] a.kind=ControllerRevision",
+     NOT_COPIED "r.status.revisions=[{'name':'a'}] a.kind=ControllerRevision",
      "a found=revision"},
-    {"the revision that the pods run", LOW_MEMORY NOT_COPIED RUNNING OF_REVISION,
-     "a found=revision"},
+    {"the revision that the pods run", NOT_COPIED RUNNING OF_REVISION, "a found=revision"},
     {"it is not read during the stop", NOT_COPIED OF_REVISION, ""},
     {"a new move finds the fence policy",
      MOVE NEW_RESTORE
@@ -391,23 +393,22 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "r.spec.snapshotName=null r.spec.backup={} i.kind=Import i.metadata.name=restore-r "
      "i.status.backup.volumes=[{'claimName':'data'}]",
      "old found=old"},
-    {"it also reads those of the workload's present PVCs", LOW_MEMORY RENAMED_SINCE_BACKUP,
+    {"it also reads those of the workload's present PVCs", RENAMED_SINCE_BACKUP,
      "old found=old"},
     {"a PVC as the target has no such PVCs",
      RENAMED_SINCE_BACKUP "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'}", ""},
     {"a new move of listed PVCs", MOVE NEW_RESTORE OF_PVCS "r.spec.claimNames=['data']",
      "old " DC_WR_FENCE_POLICY " found=old"},
     {"a new move that lists none", MOVE NEW_RESTORE OF_PVCS, DC_WR_FENCE_POLICY},
-    {"a new move reads the workload's PVs", LOW_MEMORY MOVE NEW_RESTORE,
+    {"a new move reads the workload's PVs", MOVE NEW_RESTORE,
      "old " DC_WR_FENCE_POLICY " found=old"},
-    {"a copy needs the Services and NetworkPolicies", LOW_MEMORY NEW_RESTORE "db=null",
+    {"a copy needs the Services and NetworkPolicies", NEW_RESTORE "db=null",
      "services networkpolicies found=services found=policies"},
     {"the Services are denied", NEW_RESTORE "db=null read.services=denied",
      "services networkpolicies found=policies"},
     {"the NetworkPolicies are incomplete", NEW_RESTORE "db=null paged=networkpolicies",
      "services networkpolicies found=services"},
-    {"references are missing", LOW_MEMORY REFERENCES,
-     "key account missing=key missing=account"},
+    {"references are missing", REFERENCES, "key account missing=key missing=account"},
     {"a denied Secret is not missing", REFERENCES "read.secrets=denied",
      "key account missing=account"},
     {"PVCs have no references", REFERENCES "r.spec.target.kind=PersistentVolumeClaim", ""},
@@ -510,7 +511,7 @@ static void check_swap(struct scene *s)
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
 
     observe_restore(s, &seen);
-    SCENE_CALL(s->lacked_memory = !dc_wr_check_swap(&seen) || s->view->incomplete);
+    scene_add(s, !dc_wr_check_swap(&seen) || s->view->incomplete, "failure");
     scene_add(s, seen.observed.checks.reason, "%s", seen.observed.checks.reason);
 }
 
@@ -520,15 +521,17 @@ static void check_swap(struct scene *s)
 #define NOWHERE ".spec.nodeAffinity.required.nodeSelectorTerms=[] "
 
 static const struct scene_case the_checks_see_what_the_swap_changes[] = {
-    {"the old and the temporary PVC free quota", LOW_MEMORY QUOTA("3"), ""},
-    {"an undo has no temporary PVC", LOW_MEMORY QUOTA("3") "copy=null", "Refused"},
+    {"the old and the temporary PVC free quota", QUOTA("3"), ""},
+    {"an undo has no temporary PVC", QUOTA("3") "copy=null", "Refused"},
     {"a missing PVC frees nothing", QUOTA("3") "data=null", "Refused"},
+    {"nor does somebody else's", QUOTA("3") "data.metadata.uid=other", "Refused"},
+    {"the status lacks the PVC's manifest", VOLUME "claim=null", "failure"},
     {"a PVC that stays needs nothing", QUOTA("9") REBOUND, ""},
     {"nor does one that is moved", QUOTA("9") GROUP_1, ""},
     {"a later group counts before the stop", QUOTA("9") LATER, "Refused"},
     {"but not during it", QUOTA("9") LATER "r.status.stopped=true", ""},
     {"the current group does", QUOTA("9") "r.status.stopped=true", "Refused"},
-    {"the new PV is unreachable", LOW_MEMORY "new" NOWHERE, "Unschedulable"},
+    {"the new PV is unreachable", "new" NOWHERE, "Unschedulable"},
     {"so is the PV of a prepared copy", PREPARED "new=null pending" NOWHERE, "Unschedulable"},
     {"that PV may still be replaced", "new=null pending" NOWHERE, ""},
 };
@@ -553,15 +556,15 @@ static void record_facts(struct scene *s)
             .result = dc_json_bool(s->objects, "checksPass") ? DC_STOP_PROCEED : DC_STOP_WAIT,
             .message = "text"};
     dc_wr_plan_next(&seen.observed, &plan);
-    SCENE_CALL(s->out.status = dc_wr_build_status(&seen, &plan, "now"));
-    s->lacked_memory = !s->out.status;
+    s->out.status = dc_wr_build_status(&seen, &plan, "now");
+    assert_non_null(s->out.status);
 
     const json_t *volume = json_array_get(json_object_get(s->out.status, "volumes"), 0);
     scene_add(s, !json_equal(volume, seen.objects[0].volume), "%s:%s",
               dc_json_text_or_empty(volume, "volumeName"),
               dc_json_text_or_empty(volume, "reclaimPolicy"));
     scene_add_status_changes(s, "r", fields);
-    assert_true(s->lacked_memory || !dc_wr_has_recorded_uids(seen.restore) ||
+    assert_true(!dc_wr_has_recorded_uids(seen.restore) ||
                 strcmp(get_reason(s->out.status), plan.reason) == 0);
 }
 
@@ -572,20 +575,19 @@ static void record_facts(struct scene *s)
 #define OLD_RETAINED "old.spec." POLICY "Retain "
 
 static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
-    {"the new PV", LOW_MEMORY UNRECORDED, "new:Delete"},
+    {"the new PV", UNRECORDED, "new:Delete"},
     {"there is none yet", NOT_COPIED, ""},
-    {"it inherits Retain", LOW_MEMORY WAITING OLD_RETAINED, "new:Retain"},
+    {"it inherits Retain", WAITING OLD_RETAINED, "new:Retain"},
     {"the policy is final during the replacement", REPLACING OLD_RETAINED, ""},
-    {"the PVC's owners",
-     LOW_MEMORY WAITING "data.metadata.ownerReferences=[{'kind':'Cluster'}]", "new:Delete"},
+    {"the PVC's owners", WAITING "data.metadata.ownerReferences=[{'kind':'Cluster'}]",
+     "new:Delete"},
     {"a reused PV keeps its record", WAITING OLD_RETAINED LOSSY VOLUME "reused=true", ""},
-    {"the copy has lost metadata", LOW_MEMORY WAITING LOSSY, "notPreserved=owners"},
+    {"the copy has lost metadata", WAITING LOSSY, "notPreserved=owners"},
     {"an assumed loss remains", WAITING "r.status.notPreserved=owners", ""},
     {"an exact backup disproves it",
      WAITING "r.status.notPreserved=owners new@" DC_ANNOTATION_EXACT_BACKUP "=yes",
      "notPreserved=null"},
-    {"the replicas at the time of the stop",
-     LOW_MEMORY FENCED RUNNING "db." DC_WHEN_SCALED "=Delete",
+    {"the replicas at the time of the stop", FENCED RUNNING "db." DC_WHEN_SCALED "=Delete",
      "stopped=true stopTime=now replicas=2 whenScaled=Delete"},
     {"the warning of the checks", FENCED RUNNING "checksPass=true",
      "stopped=true stopTime=now replicas=2 startWarning=text"},
@@ -594,28 +596,28 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
     {"nothing before the stop", WAITING RUNNING "db." DC_WHEN_SCALED "=Delete", ""},
     {"a second stop keeps the record", FENCED "db.spec.replicas=5", ""},
     {"it adds a policy that has appeared",
-     LOW_MEMORY FENCED "db.spec.replicas=5 db." DC_WHEN_SCALED "=Delete", "whenScaled=Delete"},
-    {"an older release has scaled the workload down",
-     LOW_MEMORY OLD_RELEASE VOLUME "replacedUID=null", "new:Delete stopped=true targetUID=db"},
+     FENCED "db.spec.replicas=5 db." DC_WHEN_SCALED "=Delete", "whenScaled=Delete"},
+    {"an older release has scaled the workload down", OLD_RELEASE VOLUME "replacedUID=null",
+     "new:Delete stopped=true targetUID=db"},
     {"it has not yet", OLD_RELEASE "db.spec.replicas=5", "stopped=false targetUID=db"},
     {"it had no finalizer yet", OLD_RELEASE "r.metadata.finalizers=null",
      "stopped=false targetUID=db"},
     {"it restores objects that are gone", OLD_RELEASE "db=null data=null", "stopped=true"},
     {"it has failed", OLD_RELEASE "r.status.phase=Failed db.spec.replicas=1", ""},
-    {"a move follows a pod to its node", LOW_MEMORY MOVE OWN_POD, "sourceNodes=[node]"},
+    {"a move follows a pod to its node", MOVE OWN_POD, "sourceNodes=[node]"},
     {"it ignores pods on the new volume", MOVE OWN_POD REPLACED, "fenced=false"},
     {"a restore needs no nodes", FENCED OWN_POD, ""},
-    {"the replacement begins", LOW_MEMORY, "replacing=true"},
+    {"the replacement begins", "", "replacing=true"},
     {"the next group begins",
-     LOW_MEMORY MOVE REPLACED
+     MOVE REPLACED
      "r.status.fenced=false r.status.volumes.1.group=1 r.status.volumes.1.claim={} "
      "db.spec.replicas=1",
      "stopped=false replacing=false group=1"},
-    {"a move ends", LOW_MEMORY MOVE REPLACED "db.spec.replicas=1",
+    {"a move ends", MOVE REPLACED "db.spec.replicas=1",
      "stopped=false fenced=false restoreTime=now"},
     {"the end is recorded once", "r.status.phase=Succeeded r.status.restoreTime=then", ""},
     {"a PVC is not in the snapshot",
-     LOW_MEMORY WAITING "db.spec.template.spec.volumes.1.persistentVolumeClaim.claimName=logs",
+     WAITING "db.spec.template.spec.volumes.1.persistentVolumeClaim.claimName=logs",
      "claimsNotRestored=[logs]"},
 };
 

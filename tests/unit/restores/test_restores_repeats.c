@@ -137,7 +137,7 @@ static void list_remaining_claims(struct scene *s)
     struct dc_wr_findings f = make_findings(s);
 
     f.nodes = hold_in_view(s, scene_list(s, DC_KUBE_NODE));
-    assert_true(dc_wr_omit_moved_claims(status, restore, &f));
+    dc_wr_omit_moved_claims(status, restore, &f);
     if (!dc_wr_check_repeat(status, restore, &f, &refusal)) {
         scene_add(s, true, "%s", refusal.reason);
         return;

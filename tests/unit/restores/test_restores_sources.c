@@ -59,9 +59,7 @@ static const json_t *list(struct scene *s, enum dc_kube_kind kind)
 #define TEXT_SIZE 1000
 
 static struct dc_wr_findings findings;
-static char summary[TEXT_SIZE];
 
-/* Allocates nothing, because it also runs while allocations fail. */
 static void add_word(char text[TEXT_SIZE], const char *prefix, const char *word)
 {
     const size_t len = strlen(text);
@@ -99,8 +97,7 @@ static void summarise_volume(const struct scene *s, const json_t *volume, char r
     assert_true(dc_json_bool(volume, "reused") == (dc_json_at(volume, "volumeName") != NULL));
 }
 
-/* Returns false if the restore does not begin. */
-static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
+static void summarise_start(const struct scene *s, char ret[TEXT_SIZE])
 {
     struct dc_ws_refusal refusal = {0};
     dc_autojson json_t *status =
@@ -110,10 +107,10 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
 
     ret[0] = '\0';
     if (!status) {
-        add_word(ret, "", refusal.reason ? refusal.reason : "no memory");
+        add_word(ret, "", refusal.reason ? refusal.reason : "failure");
         if (!strstr(refusal.message, dc_json_text_or_empty(s->objects, "says")))
             add_word(ret, "", refusal.message);
-        return false;
+        return;
     }
     assert_null(refusal.reason);
     assert_int_equal(dc_json_bool(status, "refusesLosses"),
@@ -127,22 +124,13 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
     json_array_foreach (json_object_get(status, "sourceLosses"), i, each)
         add_word(ret, "lacks=", json_string_value(each));
     add_word(ret, "", dc_json_at(status, "notPreserved") ? "inexact" : NULL);
-    return true;
 }
 
-static void check_start_is_whole(struct scene *s)
-{
-    char text[TEXT_SIZE];
-
-    /* A lack of memory must not be blamed on a pod. */
-    if (summarise_start(s, text) || strcmp(text, "SourceInUse") == 0)
-        assert_string_equal(text, summary);
-}
-
-/* With `hidden`, the user may not list cluster objects. With `oom`, each allocation fails once. */
+/* With `hidden`, the user may not list cluster objects. */
 static void describe_start(struct scene *s)
 {
     const bool is_hidden = dc_json_bool(s->objects, "hidden");
+    char summary[TEXT_SIZE];
 
     findings =
         (struct dc_wr_findings){.snapshot = scene_get(s, "undo"),
@@ -162,33 +150,30 @@ static void describe_start(struct scene *s)
     for (int64_t i = 0; i < dc_json_int(s->objects, "names"); i++)
         assert_true(
             dc_json_append(dc_json_at(s->objects, "r.spec"), "claimNames", json_string("x")));
-    (void)summarise_start(s, summary);
+    summarise_start(s, summary);
     scene_add(s, true, "%s", summary);
-    if (dc_json_bool(s->objects, "oom"))
-        scene_fail_each_allocation(s, check_start_is_whole);
 }
 
 TEST(a_move_is_checked_before_anything_stops)
 {
     static const struct scene_case rows[] = {
         {"a plain move", "", "data a 1Gi"},
-        {"the content record is kept", "data@" DC_PREFIX "content=v1 oom=true",
-         "data a 1Gi content"},
+        {"the content record is kept", "data@" DC_PREFIX "content=v1", "data a 1Gi content"},
         {"an unknown kind of target", "db=null r.spec.target={'kind':'Unknown'}",
          "ClaimNotFound"},
-        {"an accepted volume is kept", "data@" DC_ANNOTATION_ACCEPT_VOLUME "=old oom=true",
+        {"an accepted volume is kept", "data@" DC_ANNOTATION_ACCEPT_VOLUME "=old",
          "data a 1Gi accepts=old"},
         {"two replicas", REPLICAS "show.replica=true", "d-db-0 a 1Gi first d-db-1 b later"},
         {"the fence policy is missing", "unfenced=true", "CannotMove"},
         {"nodes cannot be listed", "hidden=true r.spec.move.nodeName=typo", "data 1Gi"},
         {"a new size and access mode",
-         "r.spec.move.accessModes=['RWX'] r.spec.move.size='5Mi' show.moved=true oom=true",
+         "r.spec.move.accessModes=['RWX'] r.spec.move.size='5Mi' show.moved=true",
          "data a 5Mi RWX moved=spec.resources.requests.storage,spec.accessModes"},
         {"an earlier move's record is kept",
          "data.spec.accessModes=['RWO'] show.moved=true " MOVED "=spec.storageClassName",
          "data a 1Gi RWO moved=spec.storageClassName"},
         {"a size for a PVC without a request",
-         "data.spec.resources.requests={} r.spec.move.size='5Mi' oom=true", "data a 5Mi"},
+         "data.spec.resources.requests={} r.spec.move.size='5Mi'", "data a 5Mi"},
         {"a Block volume at its capacity", "data.spec.volumeMode=Block r.spec.move.size='2Gi'",
          "data a 2Gi"},
         {"the workload has no PVC", TEMPLATE "volumes=[] says='StatefulSet db must have'",
@@ -213,8 +198,7 @@ TEST(a_move_is_checked_before_anything_stops)
         {"a stopped VM", "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine",
          "data a 1Gi"},
         {"a smaller file system", "r.spec.move.size='5Mi'", "data a 5Mi"},
-        {"a Block volume keeps its capacity", "data.spec.volumeMode=Block oom=true",
-         "data a 1Gi 2Gi"},
+        {"a Block volume keeps its capacity", "data.spec.volumeMode=Block", "data a 1Gi 2Gi"},
         {"a Block volume cannot shrink", "data.spec.volumeMode=Block r.spec.move.size='1Gi'",
          "CannotMove"},
         {"a Block volume on local-path", "data.spec.volumeMode=Block says=Block " LOCAL_PATH,
@@ -265,18 +249,18 @@ TEST(a_move_drops_what_belongs_to_the_old_class)
 TEST(a_move_of_pvcs_stops_their_workloads)
 {
     static const struct scene_case rows[] = {
-        {"a StatefulSet", OWN_POD "oom=true", "data b 1Gi from=b stops=db"},
+        {"a StatefulSet", OWN_POD, "data b 1Gi from=b stops=db"},
         {"a Deployment",
-         OWN_POD "db.kind=Deployment pod#pod-template-hash=h oom=true "
+         OWN_POD "db.kind=Deployment pod#pod-template-hash=h "
                  "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}]",
          "data b 1Gi from=b stops=db"},
         {"an operator's pod",
          POD
          "pod.spec.nodeName=b "
-         "db=null oom=true pod.spec.restartPolicy=Always pod.metadata.ownerReferences="
+         "db=null pod.spec.restartPolicy=Always pod.metadata.ownerReferences="
          "[{'apiVersion':'x/v1','kind':'Cluster','name':'pg','uid':'pg','controller':true}]",
          "data b 1Gi from=b stops=pg"},
-        {"a bare pod", POD "oom=true", "SourceInUse"},
+        {"a bare pod", POD, "SourceInUse"},
         {"no workload uses it", TEMPLATE "volumes=[]", "data a 1Gi"},
         {"a Job's pod",
          POD
@@ -419,7 +403,7 @@ TEST(an_undo_reuses_only_its_own_pvs)
 TEST(a_moved_pvc_keeps_its_spec)
 {
     static const struct scene_case rows[] = {
-        {"a moved PVC", "oom=true", "vs 1Gi 3Gi class"},
+        {"a moved PVC", "", "vs 1Gi 3Gi class"},
         {"a Degraded snapshot",
          "undo.status.losses=['LiveFiles'] "
          "undo.status.sourceIndications=[{'indication':'LiveFiles'}]",
@@ -427,7 +411,7 @@ TEST(a_moved_pvc_keeps_its_spec)
         {"a PVC without the annotation", "data.metadata=null", "vs 1Gi 3Gi class"},
         {"another volume mode", "data.spec.volumeMode=Block", "vs 3Gi earlier"},
         {"a copy under another name", "r.spec.target.name=other", "vs 3Gi earlier"},
-        {"an explicit StorageClass", "r.spec.storageClassName=o oom=true", "vs 1Gi 3Gi o"},
+        {"an explicit StorageClass", "r.spec.storageClassName=o", "vs 1Gi 3Gi o"},
         {"a larger restore size", "undo.status.volumes.0.restoreSize='4Gi'",
          "vs 1Gi 4Gi class"},
         {"the same size in other units", "undo.status.volumes.0.restoreSize='3072Mi'",
@@ -493,9 +477,6 @@ static void describe_preparation(struct scene *s)
                                      .pods = list(s, DC_KUBE_POD)};
     struct dc_ws_refusal refusal = {0};
 
-    if (dc_json_bool(s->objects, "unrecordable"))
-        assert_int_equal(
-            json_string_set_nocheck(dc_json_at(s->objects, "pod.spec.nodeName"), "\xff"), 0);
     scene_add(
         s,
         dc_wr_prepare_move(dc_json_at(s->objects, "r.status"), scene_get(s, "r"), &f, &refusal),
@@ -506,7 +487,6 @@ TEST(a_move_does_not_begin_with_an_incomplete_status)
 {
     static const struct scene_case rows[] = {
         {"a complete status", "", "begins"},
-        {"the node cannot be recorded", "unrecordable=true", ""},
         {"the target has no name", "r.spec.target.name=null", ""},
     };
 
@@ -576,15 +556,13 @@ static void describe_rolling_notice(struct scene *s)
 {
     const struct dc_wr_findings f = {.snapshot = json_object_get(s->objects, "snapshot")};
     dc_autojson json_t *status = json_deep_copy(json_object_get(s->objects, "status"));
-    bool ok;
 
-    SCENE_CALL(ok = dc_wr_add_rolling_notice(status, &f));
-    s->lacked_memory = !ok;
+    dc_wr_add_rolling_notice(status, &f);
     scene_add(s, dc_json_bool(status, "sourceRolling"), "rolling");
 }
 
 static const struct scene_case a_restore_reports_volumes_from_different_stops[] = {
-    {"two volumes", LOW_MEMORY, "rolling"},
+    {"two volumes", "", "rolling"},
     {"one of them", "status.volumes=[{}]", ""},
     {"the replicas stopped together", "snapshot.status.sourceIndications.0.indication=Stopped",
      ""},

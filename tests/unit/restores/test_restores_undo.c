@@ -3,7 +3,6 @@
 #include "restore_scene.h"
 
 #include "base/text/text_list.h"
-#include "lib/fault.h"
 #include "lib/test.h"
 
 #define OPTIONAL  "r.spec.undo.policy=IfPossible "
@@ -178,6 +177,8 @@ TEST(the_snapshot_includes_every_changed_pvc)
         {"no workload", "db=null", "PersistentVolumeClaim data ttl=9 data:old"},
         {"an unbound PVC", "data.spec=null", "StatefulSet ttl=9 definition"},
         {"a VM's state", VM_STATE, "StatefulSet ttl=9 data:old b: definition"},
+        {"a state PVC without a volume name", VM_STATE "b.spec.volumeName=null",
+         "StatefulSet ttl=9 data:old definition"},
         {"an unbound state PVC", VM_STATE "b.spec=null",
          "StatefulSet ttl=9 data:old definition"},
         {"a move never expires", MOVE, "StatefulSet ttl=0 data:old definition"},
@@ -198,37 +199,32 @@ TEST(the_snapshot_includes_every_changed_pvc)
     scene_check(RESTORE UNDO "db.apiVersion=apps/v1 ", rows, DC_LEN(rows), describe_source);
 }
 
-static void build_without_memory(struct scene *s)
+static void check_snapshot_is_whole(struct scene *s)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
-    bool has_failed = true;
 
     observe_restore(s, &seen);
-    for (long nth = 0; has_failed; nth++) {
-        t_fault_arm(nth);
-        dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
-        dc_autojson json_t *status = dc_wr_build_undo_status(&seen, "now");
+    dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
+    dc_autojson json_t *status = dc_wr_build_undo_status(&seen, "now");
 
-        has_failed = t_fault_disarm();
-        assert_true(!status || (dc_json_at(status, "volumes") &&
-                                !dc_json_at(status, "workload") == !seen.workload));
-        assert_true(!status || json_array_size(json_object_get(status, "volumes")) ==
-                                   seen.observed.n_volumes);
-        assert_true(!status || !dc_json_at(status, "canaryTemplate") ==
-                                   !dc_json_at(seen.restore, "status.runningTemplate"));
-        assert_true(!undo || seen.workload ||
-                    dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
-    }
+    assert_int_equal(!dc_json_at(status, "workload"), !seen.workload);
+    assert_int_equal(!dc_json_at(status, "sourceIndications"),
+                     !dc_json_at(seen.workload, "spec.instancetype"));
+    assert_int_equal(json_array_size(json_object_get(status, "volumes")),
+                     seen.observed.n_volumes);
+    assert_int_equal(!dc_json_at(status, "canaryTemplate"),
+                     !dc_json_at(seen.restore, "status.runningTemplate"));
+    assert_true(seen.workload ||
+                dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
 }
 
-TEST(a_failed_allocation_omits_no_pvc)
+TEST(the_undo_snapshot_omits_no_pvc)
 {
-    json_set_alloc_funcs(malloc, free);
     scene_check(RESTORE UNDO,
                 (struct scene_case[]){{"only a PVC", "db=null", ""},
                                       {"two groups", SECOND_GROUP "db=null", ""},
                                       {"a partitioned rollout", CANARY "db.apiVersion=v1", ""},
                                       {"a workload with an instance type",
                                        "db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
-                4, build_without_memory);
+                4, check_snapshot_is_whole);
 }

@@ -22,7 +22,7 @@ static json_t *take_snapshot(const json_t *machine, const char *api_version)
                   "apiVersion", api_version, "cpus", 3);
     json_t *snapshot = json_pack("{s{ss} s{}}", "metadata", "uid", "s", "status");
 
-    assert_true(dc_workload_add_revisions(json_object_get(snapshot, "status"), machine, found));
+    dc_workload_add_revisions(json_object_get(snapshot, "status"), machine, found);
     return snapshot;
 }
 
