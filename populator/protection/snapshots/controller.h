@@ -71,5 +71,5 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
 
 /* The following pure function is exported for unit tests. */
 
-/* Builds a WorkloadSnapshot for one run of a schedule. Returns NULL if out of memory. */
+/* Builds a WorkloadSnapshot for one run of a schedule. */
 json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name);

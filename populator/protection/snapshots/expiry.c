@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/destroy.h"
@@ -210,12 +211,9 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
 struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const json_t *members)
 {
     const json_t *member;
-    struct dc_ws_member *taken =
-        members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
+    struct dc_ws_member *taken = dc_xcalloc(json_array_size(members), sizeof *taken);
     size_t i;
 
-    if (!taken)
-        return NULL;
     json_array_foreach (members, i, member) {
         const json_t *schedule = dc_view_by_uid(
             v, DC_KUBE_WORKLOADSNAPSHOT, dc_json_text_or_empty(member, "status.schedule.uid"));
@@ -235,7 +233,7 @@ bool dc_ws_is_held_or_read(struct dc_view *v, const json_t *snapshot)
     dc_autojson json_t *one = json_pack("[O]", snapshot);
     dc_autofree struct dc_ws_member *member = dc_ws_observe_members(v, one);
 
-    return !member || dc_ws_is_pinned(member);
+    return dc_ws_is_pinned(member);
 }
 
 void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule, const json_t *snapshot)
@@ -275,7 +273,7 @@ bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot)
     dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, siblings);
     const size_t n = json_array_size(siblings);
 
-    for (size_t i = 0; taken && i < n; i++)
+    for (size_t i = 0; i < n; i++)
         if (dc_json_is_same_object(taken[i].object, snapshot))
             return label ? dc_ws_must_keep_snapshot(taken, n, i) : dc_ws_is_pinned(&taken[i]);
     return true;

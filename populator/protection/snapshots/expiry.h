@@ -6,7 +6,7 @@
 
 /*
  * Observes `members`, an array of snapshots that is sorted oldest first. Returns an array that
- * the caller frees, or NULL if out of memory.
+ * the caller frees.
  */
 struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const json_t *members);
 
@@ -14,9 +14,7 @@ struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const json_t *memb
 void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule,
                          const json_t *snapshot);
 
-/*
- * Returns true if the snapshot must be kept although its TTL has expired, or if out of memory.
- */
+/* Returns true if the snapshot must be kept although its TTL has expired. */
 bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot);
 
 /* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */

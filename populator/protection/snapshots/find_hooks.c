@@ -113,7 +113,7 @@ static bool uses_any_volume(const json_t *pod, const json_t *volumes)
 
 json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *when)
 {
-    dc_autojson json_t *hooks = json_array();
+    json_t *hooks = json_array();
     const json_t *pod;
     size_t i;
 
@@ -121,57 +121,55 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
         const char *command = get_hook_annotation(pod, when, "command");
 
         if (command && command[0] && dc_json_text_is(pod, "status.phase", "Running") &&
-            uses_any_volume(pod, volumes) &&
-            json_array_append_new(hooks, make_hook(pod, when, command)) != 0)
-            return NULL;
+            uses_any_volume(pod, volumes))
+            (void)json_array_append_new(hooks, make_hook(pod, when, command));
     }
-    return dc_steal(hooks);
+    return hooks;
 }
 
 /* --- Virtual machines --- */
 
-static bool add_source_indication(json_t *status, const char *indication, const char *message)
+static void add_source_indication(json_t *status, const char *indication, const char *message)
 {
-    return dc_json_append(status, "sourceIndications",
-                          json_pack("{ss ss}", "indication", indication, "message", message));
+    (void)dc_json_append(status, "sourceIndications",
+                         json_pack("{ss ss}", "indication", indication, "message", message));
 }
 
-static bool add_hook(json_t *status, const char *member, const json_t *vm, int64_t timeout_s)
+static void add_hook(json_t *status, const char *member, const json_t *vm, int64_t timeout_s)
 {
-    return dc_json_append(status, member,
-                          json_pack("{ss sI}", "virtualMachineName", dc_name(vm),
-                                    "timeoutSeconds", (json_int_t)timeout_s));
+    (void)dc_json_append(status, member,
+                         json_pack("{ss sI}", "virtualMachineName", dc_name(vm),
+                                   "timeoutSeconds", (json_int_t)timeout_s));
 }
 
-bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
+void dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
                         int64_t timeout_s)
 {
     char text[DC_WS_TEXT_SIZE];
 
     /* The disks of a VM that is off may be in use elsewhere, such as in a rescue VM. */
-    if (!dc_vm_instance_is_active(instance))
-        return dc_json_find(json_object_get(status, "sourceIndications"), "indication",
-                            "Online") ||
-               add_source_indication(status, "Stopped",
-                                     "the VM was off, so its data is consistent");
-    if (dc_json_has_condition(instance, "Paused")) {
+    if (!dc_vm_instance_is_active(instance)) {
+        if (!dc_json_find(json_object_get(status, "sourceIndications"), "indication", "Online"))
+            add_source_indication(status, "Stopped",
+                                  "the VM was off, so its data is consistent");
+    } else if (dc_json_has_condition(instance, "Paused")) {
         (void)snprintf(text, sizeof text,
                        "the VM was paused, and could not flush its caches: %s",
                        dc_ws_describe_consistency(status));
-        return add_source_indication(status, "Paused", text);
-    }
-    if (!dc_json_has_condition(instance, "AgentConnected")) {
+        add_source_indication(status, "Paused", text);
+    } else if (!dc_json_has_condition(instance, "AgentConnected")) {
         (void)snprintf(text, sizeof text,
                        "the VM ran without a guest agent: %s%s. Install qemu-guest-agent in it",
                        dc_ws_describe_consistency(status),
                        dc_json_bool(status, "volumeGroupSnapshot.used")
                            ? ""
                            : ", and their snapshots were taken one after the other");
-        return add_source_indication(status, "NoGuestAgent", text);
+        add_source_indication(status, "NoGuestAgent", text);
+    } else {
+        add_source_indication(
+            status, "GuestAgent",
+            "the guest agent freezes the file systems while the snapshots are taken");
+        add_hook(status, "preHooks", vm, timeout_s);
+        add_hook(status, "postHooks", vm, timeout_s);
     }
-    return add_source_indication(
-               status, "GuestAgent",
-               "the guest agent freezes the file systems while the snapshots are taken") &&
-           add_hook(status, "preHooks", vm, timeout_s) &&
-           add_hook(status, "postHooks", vm, timeout_s);
 }

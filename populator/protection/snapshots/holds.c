@@ -25,21 +25,20 @@ bool dc_ws_is_hold_settled(const json_t *snapshot)
     return !is_marked(snapshot) && !dc_kube_has_finalizer(snapshot, DC_WS_HOLD_FINALIZER);
 }
 
-/* Returns the part's owners with or without the snapshot, or NULL if out of memory. */
+/* Returns the part's owners with or without the snapshot. */
 static json_t *build_owners(const json_t *snapshot, const json_t *part, bool is_owned)
 {
-    dc_autojson json_t *owners = json_array();
+    json_t *owners = json_array();
     json_t *owner;
     size_t i;
-    int rc = 0;
 
     json_array_foreach (dc_json_at(part, OWNERS), i, owner)
         if (!dc_json_text_is(owner, "uid", dc_uid(snapshot)))
-            rc |= json_array_append(owners, owner);
+            (void)json_array_append(owners, owner);
     if (is_owned)
-        rc |= json_array_append_new(owners,
+        (void)json_array_append_new(owners,
                                     dc_plain_owner_ref(DC_KUBE_WORKLOADSNAPSHOT, snapshot));
-    return rc == 0 ? dc_steal(owners) : NULL;
+    return owners;
 }
 
 /* The members of a group have no label of ours. They belong to the VolumeGroupSnapshot. */

@@ -244,7 +244,7 @@ json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume)
                      "annotations", record_pvc_annotations(claim, volume), "spec", spec);
 }
 
-__attribute__((format(printf, 4, 5))) static bool add_excluded_volume(json_t *status,
+__attribute__((format(printf, 4, 5))) static void add_excluded_volume(json_t *status,
                                                                       const char *name,
                                                                       const char *reason,
                                                                       const char *fmt, ...)
@@ -255,7 +255,7 @@ __attribute__((format(printf, 4, 5))) static bool add_excluded_volume(json_t *st
     va_start(args, fmt);
     (void)vsnprintf(message, sizeof message, fmt, args);
     va_end(args);
-    return dc_json_append(
+    (void)dc_json_append(
         status, "excludedVolumes",
         json_pack("{ss ss ss}", "name", name, "reason", reason, "message", message));
 }
@@ -269,32 +269,34 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
     const char *class;
     size_t count;
 
+    class = driver ? find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count) : NULL;
     if (!driver)
-        return add_excluded_volume(status, name, "NoCSIDriver",
-                                   "its volume has no CSI driver, so it does not support "
-                                   "snapshots. " DC_WS_ADVISE_STOP);
-    if (dc_is_view(volume))
-        return add_excluded_volume(status, name, "ReadOnlyView",
-                                   "its volume is a read-only view of a snapshot, which cannot "
-                                   "be snapshotted. Recreate the PVC");
-    class = find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count);
-    if (!class && count == 0)
-        return add_excluded_volume(
-            status, name, "NoSnapshotClass",
-            "there is no VolumeSnapshotClass for the driver %s; if the driver "
-            "supports snapshots, create one. Otherwise use --stop (spec.copy)",
-            driver);
-    if (!class)
+        add_excluded_volume(status, name, "NoCSIDriver",
+                            "its volume has no CSI driver, so it does not support "
+                            "snapshots. " DC_WS_ADVISE_STOP);
+    else if (dc_is_view(volume))
+        add_excluded_volume(status, name, "ReadOnlyView",
+                            "its volume is a read-only view of a snapshot, which cannot "
+                            "be snapshotted. Recreate the PVC");
+    else if (!class && count == 0)
+        add_excluded_volume(status, name, "NoSnapshotClass",
+                            "there is no VolumeSnapshotClass for the driver %s; if the driver "
+                            "supports snapshots, create one. Otherwise use --stop (spec.copy)",
+                            driver);
+    else if (!class)
         return dc_ws_refuse(r, "SeveralSnapshotClasses",
                             "the driver %s has %zu VolumeSnapshotClasses; set the "
                             "annotation " ANNOTATION_DEFAULT_CLASS
                             ": \"true\" on one of them, and create the snapshot again",
                             driver, count);
-    return dc_json_append(status, "volumes",
-                          json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
-                                    dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
-                                    "volumeSnapshotClassName", class, "readyToUse", false,
-                                    "claim", dc_ws_record_claim(claim, volume)));
+    else
+        (void)dc_json_append(
+            status, "volumes",
+            json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
+                      dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
+                      "volumeSnapshotClassName", class, "readyToUse", false, "claim",
+                      dc_ws_record_claim(claim, volume)));
+    return true;
 }
 
 /* With spec.copy, a volume is copied unless its storage takes exact snapshots. */
@@ -313,17 +315,17 @@ static bool needs_copy(const json_t *snapshot, const json_t *volume,
             dc_judge_snapshots(&traits) == DC_SNAPSHOT_UNTRUSTED);
 }
 
-static bool add_copied_volume(json_t *status, const json_t *snapshot, const json_t *claim,
+static void add_copied_volume(json_t *status, const json_t *snapshot, const json_t *claim,
                               const json_t *volume)
 {
     json_t *name = json_sprintf(DC_WS_COPY_PREFIX "%s-%zu", dc_uid(snapshot),
                                 json_array_size(json_object_get(status, "volumes")));
 
-    return dc_json_append(status, "volumes",
-                          json_pack("{ss ss so sO* sb so}", "claimName", dc_name(claim),
-                                    "claimUID", dc_uid(claim), "copyName", name, "restoreSize",
-                                    dc_json_at(volume, "spec.capacity.storage"), "readyToUse",
-                                    false, "claim", dc_ws_record_claim(claim, volume)));
+    (void)dc_json_append(status, "volumes",
+                         json_pack("{ss ss so sO* sb so}", "claimName", dc_name(claim),
+                                   "claimUID", dc_uid(claim), "copyName", name, "restoreSize",
+                                   dc_json_at(volume, "spec.capacity.storage"), "readyToUse",
+                                   false, "claim", dc_ws_record_claim(claim, volume)));
 }
 
 /*
@@ -373,18 +375,17 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
                                 "the snapshot again when it has",
                                 claim_name);
         if (is_stuck_pending(status, snapshot, claim)) {
-            if (!add_excluded_volume(
-                    status, claim_name, "ClaimNotReady",
-                    "the PVC has never been bound. Check its events, or delete it"))
-                return false;
+            add_excluded_volume(status, claim_name, "ClaimNotReady",
+                                "the PVC has never been bound. Check its events, or delete it");
             continue;
         }
         const json_t *volume = json_object_get(f->volumes, claim_name);
 
-        if (!check_claim(claim, claim_name, r) ||
-            !(needs_copy(snapshot, volume, f)
-                  ? add_copied_volume(status, snapshot, claim, volume)
-                  : add_volume(status, snapshot, claim, volume, f->classes, r)))
+        if (!check_claim(claim, claim_name, r))
+            return false;
+        if (needs_copy(snapshot, volume, f))
+            add_copied_volume(status, snapshot, claim, volume);
+        else if (!add_volume(status, snapshot, claim, volume, f->classes, r))
             return false;
     }
     return true;
@@ -428,22 +429,22 @@ static size_t count_pods_without_hooks(const json_t *status, const json_t *pods,
 }
 
 /* Stores the pods' hooks in status[member], unless there are none. */
-static bool add_hooks(json_t *status, const json_t *pods, const char *when, const char *member)
+static void add_hooks(json_t *status, const json_t *pods, const char *when, const char *member)
 {
     dc_autojson json_t *hooks =
         dc_ws_find_hooks(pods, json_object_get(status, "volumes"), when);
 
-    return hooks &&
-           (json_array_size(hooks) == 0 || json_object_set(status, member, hooks) == 0);
+    if (json_array_size(hooks) > 0)
+        (void)json_object_set(status, member, hooks);
 }
 
-static bool add_indication(json_t *status, const char *indication, json_t *message)
+static void add_indication(json_t *status, const char *indication, json_t *message)
 {
-    return dc_json_append(status, "sourceIndications",
-                          json_pack("{ss so}", "indication", indication, "message", message));
+    (void)dc_json_append(status, "sourceIndications",
+                         json_pack("{ss so}", "indication", indication, "message", message));
 }
 
-static bool add_indications(json_t *status, const json_t *pods)
+static void add_indications(json_t *status, const json_t *pods)
 {
     bool together = dc_json_bool(status, "volumeGroupSnapshot.used");
     size_t hooks = json_array_size(json_object_get(status, "preHooks"));
@@ -451,27 +452,25 @@ static bool add_indications(json_t *status, const json_t *pods)
     const char *name = "";
     size_t users = count_pods_without_hooks(status, pods, &name);
 
-    if (users > 0 &&
-        !add_indication(
+    if (users > 0)
+        add_indication(
             status, "Online",
             json_sprintf("%s%s: %s%s", name,
                          users > 1 ? " and other pods use the volumes" : " uses the volumes",
                          dc_ws_describe_consistency(status),
                          together ? ""
-                                  : ", and their snapshots are taken one after the other")))
-        return false;
-    if (hooks > 0 &&
-        !add_indication(
+                                  : ", and their snapshots are taken one after the other"));
+    if (hooks > 0)
+        add_indication(
             status, "Hooks",
             json_sprintf("pods in which a hook flushes the data before the snapshot: %zu",
-                         hooks)))
-        return false;
-    return excluded == 0 ||
-           add_indication(
-               status, "PartialSnapshot",
-               json_sprintf(
-                   "volumes that are not in this snapshot: %zu; see status.excludedVolumes",
-                   excluded));
+                         hooks));
+    if (excluded > 0)
+        add_indication(
+            status, "PartialSnapshot",
+            json_sprintf(
+                "volumes that are not in this snapshot: %zu; see status.excludedVolumes",
+                excluded));
 }
 
 /* --- The complete status --- */
@@ -520,108 +519,108 @@ static void remove_indication(json_t *status, const char *indication)
  * Records referenced Secrets, ConfigMaps and ServiceAccounts by name only. Their contents would
  * be visible to anyone who can read the snapshot.
  */
-static bool add_references(json_t *status, const json_t *workload)
+static void add_references(json_t *status, const json_t *workload)
 {
     dc_autojson json_t *references = dc_workload_find_references(workload);
 
     remove_indication(status, "ReferencesNotIncluded");
     (void)json_object_del(status, "references"); /* May be absent. */
     if (json_array_size(references) == 0)
-        return references != NULL;
-    return json_object_set(status, "references", references) == 0 &&
-           add_indication(
-               status, "ReferencesNotIncluded",
-               json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the workload needs, "
-                            "but that the snapshot records only by name: %zu. They are listed "
-                            "in status.references; back them up separately",
-                            json_array_size(references)));
+        return;
+    (void)json_object_set(status, "references", references);
+    add_indication(
+        status, "ReferencesNotIncluded",
+        json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the workload needs, "
+                     "but that the snapshot records only by name: %zu. They are listed "
+                     "in status.references; back them up separately",
+                     json_array_size(references)));
 }
 
-bool dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
+void dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
                                    const json_t *revisions)
 {
     json_t *recorded = json_object_get(status, "workload");
     struct dc_running_revision running;
 
     if (!recorded || !dc_json_at(workload, "spec.template"))
-        return true;
+        return;
     /* The manifest may share its spec with the workload. */
-    if (!dc_json_put(recorded, "spec", json_deep_copy(json_object_get(recorded, "spec"))) ||
-        !dc_workload_find_running_revision(workload, pods, revisions, &running) ||
-        !dc_json_put(json_object_get(recorded, "spec"), "template", running.template))
-        return false;
+    (void)dc_json_put(recorded, "spec", json_deep_copy(json_object_get(recorded, "spec")));
+    dc_workload_find_running_revision(workload, pods, revisions, &running);
+    (void)dc_json_put(json_object_get(recorded, "spec"), "template", running.template);
     remove_indication(status, "MixedRevisions");
-    return add_references(status, recorded) &&
-           (!running.is_mixed ||
-            add_indication(status, "MixedRevisions",
-                           json_sprintf("the pods run different revisions. A restore starts "
-                                        "all of them with the oldest, %s",
-                                        running.name)));
+    add_references(status, recorded);
+    if (running.is_mixed)
+        add_indication(status, "MixedRevisions",
+                       json_sprintf("the pods run different revisions. A restore starts "
+                                    "all of them with the oldest, %s",
+                                    running.name));
 }
 
-static bool add_workload(json_t *status, const struct dc_ws_findings *f)
+static void add_workload(json_t *status, const struct dc_ws_findings *f)
 {
     if (!f->workload)
-        return true;
-    return dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) &&
-           dc_json_put(status, "workload", dc_ws_record_workload(f->workload)) &&
-           (dc_json_at(f->workload, "spec.template")
-                ? dc_ws_record_running_template(status, f->workload, f->pods, f->revisions)
-                : add_references(status, f->workload));
+        return;
+    (void)dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload)));
+    (void)dc_json_put(status, "workload", dc_ws_record_workload(f->workload));
+    if (dc_json_at(f->workload, "spec.template"))
+        dc_ws_record_running_template(status, f->workload, f->pods, f->revisions);
+    else
+        add_references(status, f->workload);
 }
 
 /* Returns the names in `found`, and those that only the template of the pods has. */
 static json_t *list_claims(const json_t *found, const struct dc_ws_findings *f)
 {
-    dc_autojson json_t *names = json_deep_copy(found);
+    json_t *names = json_deep_copy(found);
     struct dc_running_revision running;
     const json_t *volume;
     size_t i;
 
     if (!dc_json_at(f->workload, "spec.template"))
-        return dc_steal(names);
-    if (!dc_workload_find_running_revision(f->workload, f->pods, f->revisions, &running))
-        return NULL;
+        return names;
+    dc_workload_find_running_revision(f->workload, f->pods, f->revisions, &running);
     dc_autojson json_t *template = running.template;
 
     json_array_foreach (dc_json_at(template, "spec.volumes"), i, volume) {
         const char *name = dc_workload_get_claim_name(volume);
 
-        if (name && !dc_json_strings_contain(names, name) &&
-            json_array_append_new(names, json_string(name)) != 0)
-            return NULL;
+        if (name && !dc_json_strings_contain(names, name))
+            (void)json_array_append_new(names, json_string(name));
     }
-    return dc_steal(names);
+    return names;
 }
 
 /*
  * Records the hooks that quiesce the pods or VM, and indications of how consistent the snapshot
  * is.
  */
-static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
+static void add_hooks_and_indications(json_t *status, const json_t *snapshot,
                                       const struct dc_ws_findings *f)
 {
     bool is_vm =
         dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
     dc_autojson json_t *pods = dc_workload_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
-    if (dc_json_at(snapshot, "spec.copy"))
-        return (dc_group_count(status) > 1
-                    ? add_indication(status, DC_INDICATION_ROLLING,
-                                     json_string(DC_ROLLING_TEXT))
-                    : add_indication(
-                          status, "Stopped",
-                          json_string(
-                              "the pods are stopped while their volumes are captured"))) &&
-               add_indications(status, NULL) &&
-               dc_workload_add_revisions(status, f->workload, f->revisions);
-    if (is_vm)
-        return pods && add_indications(status, pods) &&
-               dc_ws_add_vm_hooks(status, f->workload, f->instance,
-                                  dc_json_int(snapshot, "spec.freezeTimeoutSeconds")) &&
-               dc_workload_add_revisions(status, f->workload, f->revisions);
-    return pods && add_hooks(status, pods, "pre", "preHooks") &&
-           add_hooks(status, pods, "post", "postHooks") && add_indications(status, pods);
+    if (dc_json_at(snapshot, "spec.copy")) {
+        if (dc_group_count(status) > 1)
+            add_indication(status, DC_INDICATION_ROLLING, json_string(DC_ROLLING_TEXT));
+        else
+            add_indication(
+                status, "Stopped",
+                json_string("the pods are stopped while their volumes are captured"));
+        add_indications(status, NULL);
+        dc_workload_add_revisions(status, f->workload, f->revisions);
+    } else if (is_vm) {
+        add_indications(status, pods);
+        dc_ws_add_vm_hooks(status, f->workload, f->instance,
+                           dc_json_int(snapshot, "spec.freezeTimeoutSeconds"));
+        dc_workload_add_revisions(status, f->workload, f->revisions);
+    } else {
+        add_hooks(status, pods, "pre", "preHooks");
+        add_hooks(status, pods, "post", "postHooks");
+        add_indications(status, pods);
+    }
 }
 
 json_t *dc_ws_build_initial_status(const json_t *snapshot,
@@ -637,18 +636,18 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot,
 
     refusal->reason = NULL;
     (void)dc_workload_source_text(dc_json_at(snapshot, "spec.source"), source);
-    if (!status || !names ||
-        (json_array_size(found->excluded) > 0 &&
-         !dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded))))
-        return NULL;
+    if (json_array_size(found->excluded) > 0)
+        (void)dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded));
     if ((n <= DC_WORKLOAD_VOLUMES && !add_volumes(status, snapshot, names, f, refusal)) ||
-        !check_volumes(status, source, n, refusal) ||
-        !dc_json_put(status, "volumeGroupSnapshot",
-                     dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
-        !dc_ws_add_storage_indications(status, f, dc_json_at(snapshot, "spec.copy")) ||
-        (dc_json_at(snapshot, "spec.copy") &&
-         !dc_ws_record_workloads(status, snapshot, f, refusal)) ||
-        !add_hooks_and_indications(status, snapshot, f) || !add_workload(status, f))
+        !check_volumes(status, source, n, refusal))
         return NULL;
+    (void)dc_json_put(status, "volumeGroupSnapshot",
+                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f));
+    dc_ws_add_storage_indications(status, f, dc_json_at(snapshot, "spec.copy"));
+    if (dc_json_at(snapshot, "spec.copy") &&
+        !dc_ws_record_workloads(status, snapshot, f, refusal))
+        return NULL;
+    add_hooks_and_indications(status, snapshot, f);
+    add_workload(status, f);
     return dc_steal(status);
 }

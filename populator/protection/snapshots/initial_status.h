@@ -53,7 +53,7 @@ bool dc_ws_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, 
 /*
  * Builds a snapshot's initial status, without conditions. `found` lists the volumes of
  * f->workload, and `now` is an RFC 3339 time. Returns NULL if the snapshot is refused
- * (refusal->reason is set) or if out of memory.
+ * (refusal->reason is set).
  */
 json_t *dc_ws_build_initial_status(const json_t *snapshot,
                                    const struct dc_workload_volumes *found,
@@ -65,9 +65,9 @@ json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume);
 json_t *dc_ws_record_workload(const json_t *workload);
 /*
  * Gives status.workload, if it exists, the template that the pods run, and updates what follows
- * from it. See workloads/pod_revision.h. Returns false if out of memory.
+ * from it. See workloads/pod_revision.h.
  */
-bool dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
+void dc_ws_record_running_template(json_t *status, const json_t *workload, const json_t *pods,
                                    const json_t *revisions);
 
 /* A PVC's VolumeSnapshot is named "workloadsnapshot-UID-PVC". */
@@ -77,7 +77,7 @@ const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim
 
 /*
  * Builds status.volumeGroupSnapshot, which says whether these volumes get a group snapshot, or
- * why not. Returns NULL if out of memory.
+ * why not.
  */
 json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
                            const struct dc_ws_findings *f);
@@ -87,7 +87,7 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 /*
  * Lists the hooks of running pods that use any of `volumes` (status.volumes). `when` is "pre"
  * or "post". Returns an array of {"podName", "containerName", "command", "onError",
- * "timeoutSeconds"}, or NULL if out of memory.
+ * "timeoutSeconds"}.
  *
  * Pods declare hooks with Velero's annotations: WHEN.hook.backup.velero.io/command, container,
  * on-error and timeout. See "Backup Hooks" at velero.io/docs.
@@ -110,8 +110,7 @@ int64_t dc_ws_parse_hook_timeout(const char *text);
 
 /*
  * Adds a VM's freeze and thaw hooks to the status, or an indication of why it cannot be frozen.
- * `instance` is the VirtualMachineInstance, or NULL if the VM is stopped. Returns false if out
- * of memory.
+ * `instance` is the VirtualMachineInstance, or NULL if the VM is stopped.
  */
-bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
+void dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
                         int64_t timeout_s);

@@ -29,7 +29,8 @@ json_t *dc_ws_inherit_lineage(struct dc_lineage inherited, const char *replaced,
                               const char *own_line);
 /*
  * Records in an item of a restore's status.volumes that the user has chosen its data over that
- * of the present PVC and PV, which may be NULL. Returns false if out of memory.
+ * of the present PVC and PV, which may be NULL. Returns false if the lineage is not valid
+ * UTF-8.
  */
 bool dc_ws_record_replacement(json_t *item, const json_t *claim, const json_t *volume);
 
@@ -40,7 +41,7 @@ extern const struct dc_reconciler dc_ws_vm_state_reconciler;
 
 /*
  * Gives each replaced volume in a new snapshot's `status` the lineage of its predecessor in an
- * earlier snapshot of the same source. Returns false if out of memory.
+ * earlier snapshot of the same source. Returns false if a lineage cannot be recorded.
  */
 bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
                               const struct dc_ws_findings *f, json_t *status);

@@ -108,8 +108,9 @@ void dc_ws_check_losses(struct dc_view *v, const json_t *snapshot, const json_t 
     memcpy(ret->message + strlen(ret->message), advice, strlen(advice) + 1);
 }
 
-bool dc_ws_record_losses(json_t *status, unsigned losses)
+void dc_ws_record_losses(json_t *status, unsigned losses)
 {
     (void)json_object_del(status, "losses"); /* May be absent. */
-    return !losses || dc_json_put(status, "losses", dc_losses_to_json(losses));
+    if (losses)
+        (void)dc_json_put(status, "losses", dc_losses_to_json(losses));
 }

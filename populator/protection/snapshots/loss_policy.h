@@ -25,5 +25,5 @@ const char *dc_ws_advise_on_losses(const json_t *snapshot, unsigned losses,
 /* Returns the cause of one of the losses, with its remedy. The text is borrowed. */
 const char *dc_ws_explain_losses(const json_t *status, unsigned losses);
 
-/* Sets status.losses. Returns false if out of memory. */
-bool dc_ws_record_losses(json_t *status, unsigned losses);
+/* Sets status.losses. */
+void dc_ws_record_losses(json_t *status, unsigned losses);

@@ -93,10 +93,10 @@ json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
     json_array_foreach (all, i, volume)
         if (!dc_ws_is_copied(volume))
             update_volume(volume, volumes[i]);
-    if (!dc_json_put(status, "phase", json_string(dc_ws_phase_name(plan->phase))) ||
-        !dc_json_put(status, "readyToUse", json_boolean(plan->ready)) ||
-        (plan->cut &&
-         !dc_json_put(status, "creationTime", json_string(find_latest_creation_time(status)))))
+    (void)dc_json_put(status, "phase", json_string(dc_ws_phase_name(plan->phase)));
+    (void)dc_json_put(status, "readyToUse", json_boolean(plan->ready));
+    if (plan->cut &&
+        !dc_json_put(status, "creationTime", json_string(find_latest_creation_time(status))))
         return NULL;
     return dc_steal(status);
 }
@@ -122,14 +122,14 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
             status, "volumeGroupSnapshot",
             build_failed_group_status(json_object_get(status, "volumeGroupSnapshot"), plan)))
         return false;
-    if (plan->is_stored &&
-        !dc_json_put(json_object_get(status, "copy"), "phase", json_string("Stored")))
-        return false;
+    if (plan->is_stored)
+        (void)dc_json_put(json_object_get(status, "copy"), "phase", json_string("Stored"));
     if (plan->mark == DC_WS_MARK_NOTHING)
         return true;
     if (plan->mark == DC_WS_MARK_FROZEN) {
         dc_clock_rfc3339(now_ms, true, text);
-        return dc_json_put(status, "frozenSince", json_string(text));
+        (void)dc_json_put(status, "frozenSince", json_string(text));
+        return true;
     }
     (void)dc_clock_parse(dc_json_text_or_empty(status, "frozenSince"), &since_ms);
     (void)json_object_del(status, "frozenSince");
@@ -137,9 +137,10 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
         (void)json_object_del(status, "preHooks"); /* May be absent. */
         (void)json_object_del(status, "postHooks");
     }
-    return plan->mark != DC_WS_MARK_THAWED ||
-           dc_json_put(status, "frozenSeconds",
-                       json_real((double)DC_MAX(now_ms - since_ms, 0) / 1000));
+    if (plan->mark == DC_WS_MARK_THAWED)
+        (void)dc_json_put(status, "frozenSeconds",
+                          json_real((double)DC_MAX(now_ms - since_ms, 0) / 1000));
+    return true;
 }
 
 /* --- The VolumeGroupSnapshot --- */

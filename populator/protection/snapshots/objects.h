@@ -22,12 +22,9 @@
  */
 #define DC_WS_FINALIZER DC_PROTECTION_GROUP "/thaw"
 
-/*
- * Builds the metadata of an object owned by the WorkloadSnapshot. Returns NULL if out of
- * memory.
- */
+/* Builds the metadata of an object owned by the WorkloadSnapshot. */
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name);
-/* Builds the VolumeSnapshot for an entry of status.volumes. Returns NULL if out of memory. */
+/* Builds the VolumeSnapshot for an entry of status.volumes. */
 json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume);
 
 /*
@@ -39,7 +36,7 @@ json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
                            const struct dc_ws_plan *plan);
 /*
  * Records the plan's indication, group fallback and freeze state in the status. Returns false
- * if out of memory.
+ * if one of the plan's texts is not valid UTF-8.
  */
 bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
 
@@ -63,11 +60,9 @@ bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
 #define DC_WS_GROUP_LABEL_SIZE (sizeof DC_WS_LABEL_GROUP + DC_UID_SIZE)
 const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE]);
 
-/* Builds the VolumeGroupSnapshot. Returns NULL if out of memory. */
+/* Builds the VolumeGroupSnapshot. */
 json_t *dc_ws_build_group_snapshot(const json_t *snapshot);
-/*
- * Builds a merge patch that adds or removes a PVC's group label. Returns NULL if out of memory.
- */
+/* Builds a merge patch that adds or removes a PVC's group label. */
 json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add);
 
 /*

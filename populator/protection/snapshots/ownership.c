@@ -44,9 +44,9 @@ void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t
         json_t *volume = dc_json_find(volumes, "claimName", claim);
 
         if (!volume || !is_member(snapshot, group) ||
-            !dc_json_bool(snapshot, "status.readyToUse") ||
-            !dc_json_put(volume, "volumeSnapshotName", json_string(name)))
+            !dc_json_bool(snapshot, "status.readyToUse"))
             continue;
+        (void)dc_json_put(volume, "volumeSnapshotName", json_string(name));
         if (size)
             (void)json_object_set(volume, "restoreSize", size);
         (void)json_object_del(volume, "volumeSnapshotClassName");

@@ -58,7 +58,7 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
     if (!dc_workload_selector_text(json_object_get(source, "selector"), &labels) ||
         /* Exclude our temporary PVCs, which --copy-label may give the workload's labels. */
         (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "selector");
+        (void)dc_fail(&out->failure, DC_EXHAUSTED, 0, "spec.source.selector is too long");
         return;
     }
     (void)snprintf(field, sizeof field, "metadata.name=%s", name ? name : "");
@@ -86,7 +86,7 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
 
     dc_ws_source_reads_done(kept);
     kept->stop_records = json_object();
-    out->incomplete |= !dc_add_stop_records(v, kept->stop_records);
+    dc_add_stop_records(v, kept->stop_records);
     out->step = DC_WS_READING_SOURCE;
     for (size_t i = 0; i < n; i++)
         dc_add_request(out, &requests[i], NULL);
@@ -158,8 +158,7 @@ static json_t *hold_listed_items(const struct dc_view *v, size_t read)
     return json_incref(json_object_get(get_response_body(v, read), "items"));
 }
 
-/* Returns false if out of memory. */
-static bool store_responses(const struct dc_view *v, struct dc_ws_source_reads *reads)
+static void store_responses(const struct dc_view *v, struct dc_ws_source_reads *reads)
 {
     const json_t *workload = get_response_body(v, WORKLOAD);
 
@@ -171,32 +170,21 @@ static bool store_responses(const struct dc_view *v, struct dc_ws_source_reads *
     reads->instance = json_incref(get_response_body(v, INSTANCE));
     /* revert_temporary_stop() changes the workload. */
     reads->workload = json_deep_copy(workload);
-    return !workload || reads->workload;
 }
 
 /*
  * If another operation has stopped the workload, records it as it normally runs. `records` is
  * from before the workload was read, because that operation may have ended since. A snapshot
- * with spec.copy waits for the other operation instead. Returns false if out of memory.
+ * with spec.copy waits for the other operation instead. Returns false if the record is
+ * incomplete.
  */
 static bool revert_temporary_stop(struct dc_view *v, const json_t *snapshot, json_t *records,
                                   json_t *workload)
 {
     if (!workload || dc_json_at(snapshot, "spec.copy"))
         return true;
-    return dc_add_stop_records(v, records) &&
-           dc_workload_revert_stop(workload, json_object_get(records, dc_uid(workload)));
-}
-
-/* Returns false if the responses could not be stored. */
-static bool store_first_round(struct dc_view *v, const json_t *snapshot,
-                              struct dc_ws_source_reads *reads, struct dc_outcome *out)
-{
-    if (!store_responses(v, reads))
-        return false;
-    out->incomplete |=
-        !revert_temporary_stop(v, snapshot, reads->stop_records, reads->workload);
-    return true;
+    dc_add_stop_records(v, records);
+    return dc_workload_revert_stop(workload, json_object_get(records, dc_uid(workload)));
 }
 
 /* --- Second round: PVs and revisions --- */
@@ -229,7 +217,6 @@ static void read_volumes(const struct dc_ws_source_reads *reads, const json_t *n
              (json_array_size(revisions) > 0 && is_used_by_replica(reads, dc_name(each)))))
             dc_read(out, DC_KUBE_PV, NULL, volume);
     }
-    out->incomplete |= !revisions;
     json_array_foreach (revisions, i, each)
         dc_read(out, dc_workload_get_revision_kind(workload), dc_namespace(workload),
                 json_string_value(each));
@@ -288,26 +275,22 @@ static void check_stop_permission(const struct dc_view *v, const json_t *snapsho
     dc_ws_describe_rejection(v, snapshot, &v->answers[v->n_answers - 1], ret->message);
 }
 
-/*
- * Returns the objects of this kind from read_volumes(), keyed by the string at `path`, or NULL
- * if out of memory.
- */
+/* Returns the objects of this kind from read_volumes(), keyed by the string at `path`. */
 static json_t *index_responses(const struct dc_view *v, enum dc_kube_kind kind,
                                const char *path)
 {
-    dc_autojson json_t *map = json_object();
+    json_t *map = json_object();
 
     for (size_t i = 0; v->step == DC_WS_READING_VOLUMES && i < v->n_answers; i++) {
         json_t *body = v->answers[i].body;
 
-        if (dc_json_text_is(body, "kind", dc_kube_resource(kind)->kind) &&
-            json_object_set(map, dc_json_text_or_empty(body, path), body) != 0)
-            return NULL;
+        if (dc_json_text_is(body, "kind", dc_kube_resource(kind)->kind))
+            (void)json_object_set(map, dc_json_text_or_empty(body, path), body);
     }
-    return dc_steal(map);
+    return map;
 }
 
-/* Returns NULL if the snapshot is refused, or if out of memory. */
+/* Returns NULL if the snapshot is refused, or if its lineages cannot be recorded. */
 static json_t *build_status(struct dc_view *v, const json_t *snapshot,
                             const struct dc_workload_volumes *found,
                             const struct dc_ws_findings *f, struct dc_ws_refusal *refusal)
@@ -339,8 +322,7 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
                                           get_listed_workloads(v, "StatefulSetList"),
                                       .deployments = get_listed_workloads(v, "DeploymentList"),
                                       .revisions = revisions};
-    dc_autojson json_t *status =
-        volumes && revisions ? build_status(v, snapshot, found, &findings, refusal) : NULL;
+    dc_autojson json_t *status = build_status(v, snapshot, found, &findings, refusal);
 
     findings.blocking_group = dc_ws_find_blocking_group(v, snapshot, status);
     if (findings.blocking_group) {
@@ -380,13 +362,14 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
     if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !reads.has_first_round)) ||
         has_failed(v))
         return false;
-    if ((is_first && !store_first_round(v, snapshot, &reads, out)) ||
-        !dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload,
-                                  reads.claims, &found) ||
-        !dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found)) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
-        return true;
+    if (is_first) {
+        store_responses(v, &reads);
+        out->incomplete |=
+            !revert_temporary_stop(v, snapshot, reads.stop_records, reads.workload);
     }
+    (void)dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload,
+                                   reads.claims, &found);
+    dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found);
     if (is_first)
         read_volumes(&reads, found.claims, out);
     if (is_first && dc_json_at(snapshot, "spec.copy"))

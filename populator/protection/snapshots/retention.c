@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "snapshots/lineage.h"
@@ -120,14 +121,12 @@ const struct dc_ws_member *dc_ws_find_snapshot_to_delete(const struct dc_ws_memb
                                                          const struct dc_retention *keep,
                                                          const struct dc_ws_member **ret_spared)
 {
-    dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
+    dc_autofree struct dc_retained *series = dc_xcalloc(n, sizeof *series);
     const struct dc_ws_member *victim = NULL;
     /* `ended` counts the finished snapshots that are newer than the current one. */
     size_t succeeded = 0, ended = 0;
 
     *ret_spared = NULL;
-    if (!series)
-        return NULL;
     for (size_t i = 0; i < n; i++)
         if (taken[i].succeeded)
             series[succeeded++] =

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "kube/object.h"
 #include "kube/pod_exec.h"
@@ -357,29 +358,25 @@ static void take_over_thaws(struct dc_ws_runs *all)
     }
 }
 
-int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,
-                   struct dc_err *err)
+struct dc_ws_runs *dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot)
 {
-    dc_autojson json_t *own = json_deep_copy(snapshot);
+    json_t *own = json_deep_copy(snapshot);
     const json_t *pre = dc_json_at(own, "status.preHooks");
     const json_t *post = dc_json_at(own, "status.postHooks");
     const size_t n = json_array_size(pre) + json_array_size(post);
-    struct dc_ws_runs *all = own ? calloc(1, sizeof *all + n * sizeof *all->targets) : NULL;
+    struct dc_ws_runs *all = dc_xcalloc(1, sizeof *all + n * sizeof *all->targets);
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "hooks");
     all->runner = runner;
     all->next = runner->first;
     runner->first = all;
-    all->snapshot = dc_steal(own);
+    all->snapshot = own;
     all->timer.fire = on_timer;
     all->offset_ms = dc_clock_wall_ms() - (int64_t)dc_clock_ms();
     add_hooks(all, pre, true);
     add_hooks(all, post, false);
     take_over_thaws(all);
     advance_soon(all);
-    *ret = all;
-    return 0;
+    return all;
 }
 
 void dc_ws_runs_sync_with_status(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt)
@@ -519,13 +516,13 @@ bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all)
 
 json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns)
 {
-    dc_autojson json_t *busy = json_array();
+    json_t *busy = json_array();
 
     for (const struct dc_ws_runs *all = runner->first; all; all = all->next)
         if ((all->reserved || dc_ws_runs_are_thawing(all)) &&
-            strcmp(get_namespace(all), ns) == 0 && json_array_append(busy, all->snapshot) != 0)
-            return NULL;
-    return dc_steal(busy);
+            strcmp(get_namespace(all), ns) == 0)
+            (void)json_array_append(busy, all->snapshot);
+    return busy;
 }
 
 /*
@@ -556,14 +553,12 @@ static json_t *make_pending(const struct target *t)
                                        : "the post-snapshot hook is running");
 }
 
-bool dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status)
+void dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status)
 {
     const bool is_frozen = json_object_get(status, "frozenSince") != NULL;
 
     (void)json_object_del(status, "pendingThaws"); /* May be absent. */
     for (size_t i = 0; all && i < all->n; i++)
-        if (is_reported(&all->targets[i].state, is_frozen) &&
-            !dc_json_append(status, "pendingThaws", make_pending(&all->targets[i])))
-            return false;
-    return true;
+        if (is_reported(&all->targets[i].state, is_frozen))
+            (void)dc_json_append(status, "pendingThaws", make_pending(&all->targets[i]));
 }

@@ -45,10 +45,9 @@ struct dc_ws_hook_summary {
 
 /*
  * Creates the state for running the hooks in the snapshot's status, and resumes any
- * status.pendingThaws left by a previous controller process. Fails with DC_NO_MEMORY.
+ * status.pendingThaws left by a previous controller process.
  */
-int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,
-                   struct dc_err *err);
+struct dc_ws_runs *dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot);
 /*
  * Picks up status.frozenSince. A new value begins a freeze period, which ends after
  * freezeTimeoutSeconds at the latest. `in_doubt` means that pre hooks from a previous
@@ -73,8 +72,8 @@ void dc_ws_summarize_hooks(const struct dc_ws_runs *all, struct dc_ws_hook_summa
 bool dc_ws_runs_are_current(const struct dc_ws_runs *all, const json_t *snapshot);
 /* Returns true if a post hook is running. */
 bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all);
-/* Sets or removes status.pendingThaws. Returns false if out of memory. */
-bool dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status);
+/* Sets or removes status.pendingThaws. */
+void dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status);
 /*
  * Finishes any outstanding thaws in the background, and then frees `all`. This works even if
  * the snapshot is gone because its finalizer was removed.
@@ -83,7 +82,7 @@ void dc_ws_runs_abandon(struct dc_ws_runs *all);
 
 /*
  * Returns a new array of the namespace's snapshots that have reserved or are thawing a
- * workload, as copied by dc_ws_runs_new(). Returns NULL if out of memory.
+ * workload, as copied by dc_ws_runs_new().
  */
 json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns);
 /* Cancels all hooks and frees their state. */

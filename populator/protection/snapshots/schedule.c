@@ -309,11 +309,11 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
     else if (!plan->is_starting)
         m->starting[0] = '\0';
     dc_set_status(out, make_status(schedule, members, m->starting, plan));
-    out->incomplete |= !dc_json_put(out->status, "timing", make_timing(schedule));
+    (void)dc_json_put(out->status, "timing", make_timing(schedule));
     if (dc_ws_refuses_losses(v, schedule))
-        out->incomplete |= !dc_json_put(out->status, "refusesLosses", json_true());
+        (void)dc_json_put(out->status, "refusesLosses", json_true());
     if (is_manual(schedule))
-        out->incomplete |= !dc_json_put(out->status, "manual", json_true());
+        (void)dc_json_put(out->status, "manual", json_true());
     dc_set_condition(out, v, schedule, "Scheduled", plan->condition.is, plan->condition.reason,
                      plan->condition.message);
     report_exceptions(v, schedule, members, out);
@@ -326,11 +326,11 @@ static void report_check(const json_t *schedule, const struct dc_ws_check *check
                          struct dc_outcome *out)
 {
     if (check->problem[0])
-        out->incomplete |= !dc_ws_record_losses(out->status, check->losses);
+        dc_ws_record_losses(out->status, check->losses);
     if (!check->has_result &&
         (!dc_json_at(schedule, "status.phase") || dc_json_at(schedule, "status.losses") ||
          dc_json_bool(schedule, "status.checkingSource")))
-        out->incomplete |= !dc_json_put(out->status, "checkingSource", json_true());
+        (void)dc_json_put(out->status, "checkingSource", json_true());
 }
 
 /* Handles a volume at its snapshot limit. Returns true if the plan's action has to wait. */
@@ -393,10 +393,6 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
                                 .refusal = m->refusal};
     struct dc_ws_schedule_plan plan;
 
-    if (!taken) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "snapshots of a schedule");
-        return;
-    }
     if (dc_ws_check_continue(v, schedule, &m->check, out))
         return;
     dc_ws_check_follow_spec(schedule, &m->check);
@@ -419,9 +415,10 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
-    if (skips_past_runs)
-        out->incomplete |= !dc_json_put(out->status, "skippedUntil", json_string(v->now)) ||
-                           !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
+    if (skips_past_runs) {
+        (void)dc_json_put(out->status, "skippedUntil", json_string(v->now));
+        (void)dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
+    }
     if (is_untried)
         report_check(schedule, &m->check, out);
     if (!handle_snapshot_limit(v, schedule, &o, m, plan.action, out))

@@ -29,8 +29,6 @@
  * later.
  */
 #define MEMBERS_MS 60000
-/* The retry delay in case setting up the hooks runs out of memory. */
-#define FOLLOW_AGAIN_MS 1000
 
 /* A command from the reconciler to the hook runner. */
 enum hook_command {
@@ -523,9 +521,9 @@ static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct sna
         dc_set_status(out, json_pack("{ss sb}", "phase", "Failed", "readyToUse", false));
     if (!out->status)
         return;
-    out->incomplete |= !dc_ws_record_losses(out->status, refusal.losses);
-    if (schedule && json_object_set(out->status, "schedule", schedule) != 0)
-        dc_set_status(out, NULL);
+    dc_ws_record_losses(out->status, refusal.losses);
+    if (schedule)
+        (void)json_object_set(out->status, "schedule", schedule);
     set_ready(v, snapshot, refusal.reason ? refusal.reason : "InProgress",
               refusal.reason ? refusal.message : "the volumes are being captured", out);
 }
@@ -542,18 +540,18 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     dc_autojson json_t *status =
         is_deleting ? json_deep_copy(json_object_get(s->snapshot, "status"))
                     : dc_ws_build_status(s->snapshot, s->volume_snapshots, plan);
-    const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms) &&
-                         dc_ws_report_pending_thaws(runs, status) &&
-                         (plan->action != DC_WS_GROUP_NAME || !s->named ||
-                          dc_json_put(status, "volumes", json_deep_copy(s->named)));
+    const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms);
 
+    dc_ws_report_pending_thaws(runs, status);
+    if (plan->action == DC_WS_GROUP_NAME && s->named)
+        (void)dc_json_put(status, "volumes", json_deep_copy(s->named));
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (s->volumes[i].is_copy)
             out->incomplete |= !dc_ws_record_copy(
                 status, json_array_get(json_object_get(status, "volumes"), i), &s->copies[i]);
     /* A snapshot that was refused has no record of its volumes to be judged by. */
     if (is_made && s->observed.phase != DC_WS_FAILED)
-        out->incomplete |= !dc_ws_record_losses(
+        dc_ws_record_losses(
             status, dc_snapshot_judge(json_object_get(s->snapshot, "spec"), status, NULL));
     dc_set_status(out, is_made ? dc_steal(status) : NULL);
     if (plan->group_reason)
@@ -715,7 +713,6 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
     observe_snapshot(v, snapshot, m, &s);
     if (!dc_ws_runs_are_current(m->runs, snapshot)) {
         m->order = dc_ws_is_freeze_unknown(&s.observed) ? ORDER_FOLLOW_IN_DOUBT : ORDER_FOLLOW;
-        dc_wake_in(out, FOLLOW_AGAIN_MS);
         return;
     }
     observe_members(v, &s, out);
@@ -744,15 +741,15 @@ static void send_hook_command(void *context, const json_t *snapshot, void *state
 {
     struct dc_ws_context *c = context;
     struct snapshot_state *m = state;
-    struct dc_err ignored = {0}; /* The next reconcile repeats the command. */
 
     if (m->order == ORDER_END) {
         dc_ws_runs_abandon(dc_steal(m->runs));
         return;
     }
-    if (!m->runs && (m->order == ORDER_NONE ||
-                     dc_ws_runs_new(&c->runner, snapshot, &m->runs, &ignored) != 0))
+    if (!m->runs && m->order == ORDER_NONE)
         return;
+    if (!m->runs)
+        m->runs = dc_ws_runs_new(&c->runner, snapshot);
     dc_ws_runs_reserve(m->runs, m->order == ORDER_RESERVE);
     if (m->order == ORDER_FOLLOW || m->order == ORDER_FOLLOW_IN_DOUBT)
         dc_ws_runs_sync_with_status(m->runs, snapshot, m->order == ORDER_FOLLOW_IN_DOUBT);

@@ -159,12 +159,12 @@ static void drop_volumes(const struct dc_ws_limit_check *c, size_t index,
 
         if (dc_json_str(item, "volumeSnapshotName") &&
             dc_ws_can_drop_volume(c->taken, c->n_taken, index, claim))
-            out->incomplete |= !dc_json_append(
+            (void)dc_json_append(
                 status, "excludedVolumes",
                 json_pack("{ss ss ss}", "name", claim, "reason", "SnapshotEvicted", "message",
                           "its VolumeSnapshot was deleted to stay within the snapshot limit"));
         else
-            out->incomplete |= !dc_json_append(status, "volumes", json_incref(item));
+            (void)dc_json_append(status, "volumes", json_incref(item));
     }
     dc_add_request(out, &request,
                    json_pack("{s{sO} so}", "metadata", "resourceVersion",
@@ -276,9 +276,9 @@ bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *
      * Record the eviction first; the next reconcile deletes the snapshot. An outdated CRD
      * prunes the record, so nothing is deleted.
      */
-    out->incomplete |= !dc_json_put(out->status, "lastEviction",
-                                    json_pack("{ss ss*}", "neededBy", needed_by, "snapshotName",
-                                              victim ? victim->name : NULL));
+    (void)dc_json_put(out->status, "lastEviction",
+                      json_pack("{ss ss*}", "neededBy", needed_by, "snapshotName",
+                                victim ? victim->name : NULL));
     return true;
 }
 
@@ -338,7 +338,7 @@ const char *dc_ws_find_blocking_group(struct dc_view *v, const json_t *snapshot,
                                           "readyToUse", true, "volumes", volumes));
     dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, members);
 
-    json_array_foreach (taken ? volumes : NULL, i, item)
+    json_array_foreach (volumes, i, item)
         if (!found)
             found = find_group_blocking_claim(
                 v, dc_view_get(v, DC_KUBE_PVC, ns, dc_json_str(item, "claimName")), taken,

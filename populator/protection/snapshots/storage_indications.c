@@ -17,13 +17,14 @@ static const json_t *find_indication(const json_t *status, const char *indicatio
 }
 
 /* Each indication is listed once, and names the first PVC that it applies to. */
-static bool add_indication_once(json_t *status, const char *indication, json_t *stolen_message)
+static void add_indication_once(json_t *status, const char *indication, json_t *stolen_message)
 {
     dc_autojson json_t *message = stolen_message;
 
-    return find_indication(status, indication) ||
-           dc_json_append(status, "sourceIndications",
-                          json_pack("{ss sO}", "indication", indication, "message", message));
+    if (!find_indication(status, indication))
+        (void)dc_json_append(
+            status, "sourceIndications",
+            json_pack("{ss sO}", "indication", indication, "message", message));
 }
 
 static bool is_in_use(const json_t *pods, const char *claim)
@@ -37,7 +38,7 @@ static bool is_in_use(const json_t *pods, const char *claim)
     return false;
 }
 
-static bool add_volume_indications(json_t *status, const struct dc_ws_findings *f,
+static void add_volume_indications(json_t *status, const struct dc_ws_findings *f,
                                    const char *claim, bool is_stopped)
 {
     const json_t *volume = json_object_get(f->volumes, claim);
@@ -46,43 +47,43 @@ static bool add_volume_indications(json_t *status, const struct dc_ws_findings *
         volume, dc_json_find(f->storage_classes, "metadata.name", class), f->csi_drivers);
     char loss[DC_LOSS_TEXT_SIZE];
 
-    if (t.snapshots_restorable == DC_TRAIT_NO)
-        return add_indication_once(
+    if (t.snapshots_restorable == DC_TRAIT_NO) {
+        add_indication_once(
             status, NOT_RESTORABLE,
             json_sprintf("PVC %s: StorageClass %s cannot restore its snapshots, so "
                          "restores and backups fail. " DC_WS_ADVISE_STOP,
                          claim, class));
-    if (t.snapshots_atomic == DC_TRAIT_NO && !is_stopped && is_in_use(f->pods, claim) &&
-        !add_indication_once(
+        return;
+    }
+    if (t.snapshots_atomic == DC_TRAIT_NO && !is_stopped && is_in_use(f->pods, claim))
+        add_indication_once(
             status, DC_INDICATION_LIVE_FILES,
             json_sprintf("PVC %s: the driver copies the volume while it is in use, so anything "
                          "that is written meanwhile may be inconsistent. " DC_WS_ADVISE_STOP,
-                         claim)))
-        return false;
+                         claim));
     if (!dc_describe_snapshot_loss(&t, true, loss))
-        return true;
+        return;
     if (t.exact_restores != DC_EXACTNESS_UNKNOWN)
-        return add_indication_once(status, DC_INDICATION_LOSSY,
-                                   json_sprintf("PVC %s: %s. " DC_WS_ADVISE_STOP, claim, loss));
-    return add_indication_once(
-        status, DC_INDICATION_UNTESTED,
-        json_sprintf("PVC %s: %s. An administrator can test it: kubectl decant "
-                     "doctor --storage-class %s",
-                     claim, loss, class));
+        add_indication_once(status, DC_INDICATION_LOSSY,
+                            json_sprintf("PVC %s: %s. " DC_WS_ADVISE_STOP, claim, loss));
+    else
+        add_indication_once(
+            status, DC_INDICATION_UNTESTED,
+            json_sprintf("PVC %s: %s. An administrator can test it: kubectl decant "
+                         "doctor --storage-class %s",
+                         claim, loss, class));
 }
 
-bool dc_ws_add_storage_indications(json_t *status, const struct dc_ws_findings *f,
+void dc_ws_add_storage_indications(json_t *status, const struct dc_ws_findings *f,
                                    bool is_stopped)
 {
     const json_t *item;
     size_t i;
 
     json_array_foreach (json_object_get(status, "volumes"), i, item)
-        if (dc_json_str(item, "volumeSnapshotName") &&
-            !add_volume_indications(status, f, dc_json_text_or_empty(item, "claimName"),
-                                    is_stopped))
-            return false;
-    return true;
+        if (dc_json_str(item, "volumeSnapshotName"))
+            add_volume_indications(status, f, dc_json_text_or_empty(item, "claimName"),
+                                   is_stopped);
 }
 
 const char *dc_ws_find_storage_warning(const json_t *status)

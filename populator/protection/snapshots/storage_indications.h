@@ -3,8 +3,8 @@
 #pragma once
 #include "snapshots/initial_status.h"
 
-/* Adds to status.sourceIndications for status.volumes. Returns false if out of memory. */
-bool dc_ws_add_storage_indications(json_t *status, const struct dc_ws_findings *f,
+/* Adds to status.sourceIndications for status.volumes. */
+void dc_ws_add_storage_indications(json_t *status, const struct dc_ws_findings *f,
                                    bool is_stopped);
 
 /* Returns the message of the most serious of those indications, or NULL. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* schedule_scene.h - the schedule `db` with three complete snapshots of the PVC `data`. */
 #pragma once
+#include "base/system/required_memory.h"
 #include "lib/scene.h"
 #include "runtime/names.h"
 #include "schedules/scheduled_snapshot.h"
@@ -27,6 +28,7 @@ static inline struct dc_ws_member *observe_schedule(struct scene *s, size_t *ret
     struct dc_ws_member *taken = dc_ws_observe_members(s->view, members);
 
     *ret_n = json_array_size(members);
+    taken = dc_xreallocarray(taken, *ret_n + 1, sizeof *taken);
     taken[*ret_n] = (struct dc_ws_member){.name = "z",
                                           .ended = true,
                                           .succeeded = true,

@@ -115,20 +115,20 @@ static void describe_step(struct scene *s)
 }
 
 static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
-    {"all checks pass", LOW_MEMORY "s.status.stopped=null", STOPS},
+    {"all checks pass", "s.status.stopped=null", STOPS},
     {"the finalizer is missing", "s.metadata.finalizers=null", "add-finalizer"},
     {"reading the workload times out", "read.deployments=timeout", "retries"},
     {"listing the pods times out", "read.pods=timeout", "retries"},
     {"listing the pods is denied", "read.pods=denied", "retries"},
     {"a read succeeds at the second attempt", "read.deployments=denied once=true", STOPS},
-    {"an unrelated pod uses the PVC", LOW_MEMORY POD, REFUSES("InUse")},
+    {"an unrelated pod uses the PVC", POD, REFUSES("InUse")},
     {"the workload has changed", SCALED, "copy.phase=null stopped=null"},
     {"the dry run times out", "write.replicasets=timeout", "retries"},
     {"the dry run has a conflict", "write.replicasets=conflict", "retries"},
     {"the dry run is denied", "write.replicasets=denied", REFUSES("NotAllowed")},
     {"the pod may not be deleted", REPLICA "write.pods=denied failingVerb=delete",
      REFUSES("NotAllowed")},
-    {"it can be created again", LOW_MEMORY REPLICA, STOPS},
+    {"it can be created again", REPLICA, STOPS},
     {"it cannot", REPLICA "write.pods=denied failingVerb=create", REFUSES("PodsRejected")},
     {"that is unknown", REPLICA "write.pods=timeout failingVerb=create", "retries"},
     {"that is tried only right before the stop",
@@ -177,17 +177,16 @@ static void describe_queue(struct scene *s)
 #define QUEUED "s.status.conditions=[{'type':'Queued','status':'True'}] "
 
 static const struct scene_case a_snapshot_takes_its_turn_and_hands_over_to_readiness[] = {
-    {"the node is busy", LOW_MEMORY BUSY_NODE, "Queued=True"},
-    {"its status is new", LOW_MEMORY BUSY_NODE "s.status.stopped=null",
-     "stopped=false Queued=True"},
+    {"the node is busy", BUSY_NODE, "Queued=True"},
+    {"its status is new", BUSY_NODE "s.status.stopped=null", "stopped=false Queued=True"},
     {"it is checked before it joins the queue", BUSY_NODE "read.pods=timeout", "retries"},
     {"it reads nothing in the queue", BUSY_NODE QUEUED "read.pods=timeout", ""},
     {"its turn has come", QUEUED, STOPS " Queued=False"},
     {"a Job runs on another node",
-     LOW_MEMORY POD "s.status.copy.nodes=[] pod.metadata.ownerReferences=[{'kind':'Job'}]",
+     POD "s.status.copy.nodes=[] pod.metadata.ownerReferences=[{'kind':'Job'}]",
      "copy.nodes=[{name:node}]"},
     {"the workload has been started",
-     LOW_MEMORY STARTING "db.spec.replicas=2 s.status.copy.workloads.0.readyReplicas=2",
+     STARTING "db.spec.replicas=2 s.status.copy.workloads.0.readyReplicas=2",
      FINISHES " WorkloadReady=Unknown"},
 };
 
@@ -232,11 +231,11 @@ static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
 SCENE_TEST(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step);
 
 static const struct scene_case only_a_deleted_workload_is_not_started_again[] = {
-    {"it is stopped", LOW_MEMORY, "patch:db replicas=2"},
+    {"it is stopped", "", "patch:db replicas=2"},
     {"it is running again", "db.spec.replicas=2", FINISHES},
     {"its ReplicaSet has to be woken", "db.spec.replicas=2 " MARKED, "patch:db-h"},
     {"another group follows",
-     LOW_MEMORY "db.spec.replicas=2 s.status.volumes.0.creationTime=then " TWO_GROUPS,
+     "db.spec.replicas=2 s.status.volumes.0.creationTime=then " TWO_GROUPS,
      "copy.phase=Provisioning stopped=false copy.group=1"},
     {"the stop was called off", "db.spec.replicas=2 s.status.creationTime=null",
      "copy.phase=Provisioning stopped=false"},
@@ -274,7 +273,7 @@ static void describe_recorded_template(struct scene *s)
     "db.spec.template.spec.hostname=v2 "
 
 static const struct scene_case only_the_first_stop_records_the_template_again[] = {
-    {"the first group", LOW_MEMORY, STOPS " workload.spec.template.spec.hostname=v2"},
+    {"the first group", "", STOPS " workload.spec.template.spec.hostname=v2"},
     {"the second group", "s.status.copy.group=1", STOPS},
 };
 
@@ -350,15 +349,14 @@ static void describe_reports(struct scene *s)
 #define STARTED_EVENT "(the pods may start again after 10 s)"
 
 static const struct scene_case the_user_learns_of_the_downtime[] = {
-    {"stopping", LOW_MEMORY,
+    {"stopping", "",
      "copy.stopTime=" AT(
          30) " copy.message=stopping the workload (stopping the pods that use the PVCs)"},
     {"there is no workload", "s.status.copy.workloads=null",
      "copy.stopTime=" AT(30) " copy.message=stopping the workload"},
     {"a refusal", "write.replicasets=denied", "copy.endTime=" AT(30) " copy.message=denied"},
     {"waiting for a pod", STOPPING SCALED POD, "copy.message=waiting for pod pod to terminate"},
-    {"copying", LOW_MEMORY STOPPING SCALED,
-     "copy.startTime=" AT(30) " copy.message=copying the volumes"},
+    {"copying", STOPPING SCALED, "copy.startTime=" AT(30) " copy.message=copying the volumes"},
     {"still copying", COPYING, "copy.message=copying the volumes"},
     {"starting is denied", STARTING "write.deployments=denied",
      "retries copy.message=the workload cannot be started: denied"},
@@ -376,6 +374,38 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
 };
 
 SCENE_TEST(the_user_learns_of_the_downtime, CHECKING, describe_reports);
+
+static bool was_discarded;
+
+static void reconcile_and_discard(struct dc_view *v, const json_t *snapshot, void *state,
+                                  struct dc_outcome *out)
+{
+    reconcile_with_fence(v, snapshot, state, out);
+    was_discarded = out->incomplete;
+    if (was_discarded)
+        dc_outcome_done(out);
+}
+
+/* Repeats a character of two bytes until the message is cut, after the scene's `prefix`. */
+static void report_long_name(struct scene *s)
+{
+    dc_autobuf struct dc_buf change = DC_BUF(8192);
+
+    dc_buf_addf(&change, "other.metadata.name=%s", dc_json_str(s->objects, "prefix"));
+    for (int i = 0; i < 2000; i++)
+        dc_buf_adds(&change, "\u00e9");
+    scene_change(s, change.data);
+    run_reconciler(s, reconcile_and_discard);
+    scene_add(s, was_discarded, "discarded");
+}
+
+static const struct scene_case a_status_never_loses_its_message[] = {
+    {"it is cut between two characters", "prefix=x", ""},
+    {"it is cut inside a character", "prefix=xx", "discarded"},
+};
+
+SCENE_TEST(a_status_never_loses_its_message, CHECKING RIVAL "WorkloadSnapshot ",
+           report_long_name);
 
 static void describe_timer(struct scene *s)
 {

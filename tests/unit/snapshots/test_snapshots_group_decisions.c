@@ -108,12 +108,6 @@ TEST(only_a_failed_or_abandoned_group_is_deleted)
     scene_check(GROUP, rows, DC_LEN(rows), plan_group);
 }
 
-static void *refuse_allocation(size_t size)
-{
-    (void)size;
-    return NULL;
-}
-
 static void judge_part(struct scene *s)
 {
     dc_autojson json_t *all = scene_list(s, DC_KUBE_SNAPSHOT);
@@ -121,10 +115,7 @@ static void judge_part(struct scene *s)
 
     scene_add(s, dc_ws_is_own_volume_snapshot(scene_get(s, "w"), volume, scene_get(s, "v")),
               "own");
-    if (dc_json_bool(s->objects, "no_memory"))
-        json_set_alloc_funcs(refuse_allocation, free);
     dc_ws_group_find_members(volumes, scene_get(s, "g"), all);
-    json_set_alloc_funcs(malloc, free);
     scene_add(s, dc_ws_group_has_all_members(volumes), "member=%s",
               dc_json_str(volume, "volumeSnapshotName"));
     scene_add(s, dc_json_at(volume, "restoreSize"), "size");
@@ -144,7 +135,6 @@ TEST(a_name_or_an_owner_alone_does_not_make_a_group_member)
         {"not ready", "v.status.readyToUse=false", "own"},
         {"it has a class", "v.spec.volumeSnapshotClassName=c", "own"},
         {"another owner", "v.metadata.ownerReferences.0.uid=other", "own"},
-        {"out of memory", "no_memory=true", "own"},
         {"no labels", "v.metadata.labels=null", "member=v"},
         {"another snapshot's label", "v#" DC_WS_LABEL_UID "=other", "member=v"},
         {"the recorded time outranks the label",

@@ -39,10 +39,10 @@ static void reconcile(struct scene *s)
     scene_add(s, dc_ws_is_hold_settled(snapshot), "settled");
     if (!dc_ws_hold_reconciler.selects(s->view->config, snapshot))
         return;
-    SCENE_CALL(dc_ws_hold_reconciler.reconcile(s->view, snapshot, NULL, &s->out));
+    dc_ws_hold_reconciler.reconcile(s->view, snapshot, NULL, &s->out);
     assert_true(s->out.finished);
-    s->lacked_memory = s->out.incomplete || s->view->incomplete;
-    for (size_t i = 0; !s->lacked_memory && i < s->out.n_requests; i++)
+    assert_false(s->out.incomplete);
+    for (size_t i = 0; i < s->out.n_requests; i++)
         describe_request(s, &s->out.requests[i]);
     scene_add(s, s->out.finalizer == DC_FINALIZER_ADD, "+finalizer");
     scene_add(s, s->out.finalizer == DC_FINALIZER_REMOVE, "-finalizer");
@@ -53,7 +53,7 @@ static const struct scene_case held_data_has_no_owner[] = {
     {"a group and a copy",
      GROUP OWNED("group") PART("copy", "PersistentVolumeClaim") OWNED("copy"),
      "group: copy: +finalizer"},
-    {"other owners stay", LOW_MEMORY "vs.metadata.ownerReferences=[{'uid':'s'},{'uid':'x'}]",
+    {"other owners stay", "vs.metadata.ownerReferences=[{'uid':'s'},{'uid':'x'}]",
      "vs: x +finalizer"},
     {"nothing is owned", "", "mark +finalizer"},
     {"that is recorded", MARKED, "settled +finalizer"},
@@ -67,7 +67,7 @@ SCENE_TEST(held_data_has_no_owner, SNAPSHOT "s.spec.hold=true ", reconcile);
 static const struct scene_case released_data_gets_its_owner_back[] = {
     {"the marker goes first", MARKED, "unmark"},
     {"also after an uninstall", MARKED "s.metadata.finalizers=null", "unmark"},
-    {"a VolumeSnapshot", LOW_MEMORY, "vs: s -finalizer"},
+    {"a VolumeSnapshot", "", "vs: s -finalizer"},
     {"a group and a copy", OWNED("vs") GROUP PART("copy", "PersistentVolumeClaim"),
      "group: s copy: s -finalizer"},
     {"the snapshot is already being deleted", "s" DELETING, "vs: s -finalizer"},

@@ -202,17 +202,6 @@ static void find_blocking_group(struct scene *s)
     scene_add(s, name, "%s", name);
 }
 
-static void search_groups(struct scene *s)
-{
-    (void)dc_ws_find_blocking_group(s->view, scene_get(s, "new"),
-                                    json_object_get(s->objects, "first"));
-}
-
-static void search_without_memory(struct scene *s)
-{
-    scene_fail_each_allocation(s, search_groups);
-}
-
 TEST(no_group_is_taken_that_could_block_the_schedule)
 {
     static const struct scene_case rows[] = {
@@ -234,6 +223,4 @@ TEST(no_group_is_taken_that_could_block_the_schedule)
     };
 
     scene_check(FULL GROUPS, rows, DC_LEN(rows), find_blocking_group);
-    scene_check(FULL GROUPS, &(struct scene_case){"out of memory", "", ""}, 1,
-                search_without_memory);
 }

@@ -76,8 +76,7 @@ static void begin_snapshot(struct scene *s)
     scene_reconcile(s, &reader, "s");
     s->view->context = NULL;
     add_refusal(s, &refusal);
-    if (!s->lacked_memory &&
-        !strstr(refusal.message, dc_json_text_or_empty(s->objects, "message")))
+    if (!strstr(refusal.message, dc_json_text_or_empty(s->objects, "message")))
         fail_msg("%s", refusal.message);
     assert_true(s->out.failure.kind == DC_OK || s->out.n_requests == 0);
     add_each(s, "", json_object_get(s->out.status, "volumes"), "claimName");
@@ -90,7 +89,7 @@ static void begin_snapshot(struct scene *s)
 #define WITH_REPLICAS(n) "data workload.spec.replicas=" #n
 
 static const struct scene_case a_snapshot_begins_only_with_every_response[] = {
-    {"all reads succeed", LOW_MEMORY, WITH_REPLICAS(2)},
+    {"all reads succeed", "", WITH_REPLICAS(2)},
     {"the workload does not exist", "db=null message='Deployment db does'", "SourceNotFound"},
     {"the workload times out", "read.deployments=timeout", "retries"},
     {"the workload is denied", "read.deployments=denied", "NotAllowed"},
@@ -119,15 +118,15 @@ static const struct scene_case a_snapshot_begins_only_with_every_response[] = {
      OF_VM "db.spec.instancetype.revisionName=x read.controllerrevisions=timeout", "retries"},
     {"an invalid name is not requested",
      OF_VM "db.spec.instancetype.revisionName=a/b read.controllerrevisions=timeout", "data"},
-    {"a restore has stopped the workload", LOW_MEMORY STOPPED_BY_RESTORE, WITH_REPLICAS(3)},
+    {"a restore has stopped the workload", STOPPED_BY_RESTORE, WITH_REPLICAS(3)},
     {"that restore ends during the read", STOPPED_BY_RESTORE "meanwhile=r.status.stopped=false",
      WITH_REPLICAS(3)},
     {"it stops the workload during the read",
-     LOW_MEMORY STOPPED_BY_RESTORE "r.status.stopped=false meanwhile=r.status.stopped=true",
+     STOPPED_BY_RESTORE "r.status.stopped=false meanwhile=r.status.stopped=true",
      WITH_REPLICAS(3)},
     {"another snapshot has stopped it",
-     LOW_MEMORY "db.spec.replicas=0 t.kind=WorkloadSnapshot "
-                "t.status={'stopped':true,'copy':{'workloads':[{'uid':'db','replicas':3}]}}",
+     "db.spec.replicas=0 t.kind=WorkloadSnapshot "
+     "t.status={'stopped':true,'copy':{'workloads':[{'uid':'db','replicas':3}]}}",
      WITH_REPLICAS(3)},
     {"the user has stopped it", STOPPED_BY_RESTORE "r.status.stopped=false", WITH_REPLICAS(0)},
 };
@@ -158,8 +157,7 @@ static void list_second_round(struct scene *s)
     dc_ws_read_source(s->view, scene_get(s, "s"), &reads, &s->out);
     scene_answer_requests(s);
     dc_outcome_done(&s->out);
-    SCENE_CALL(dc_ws_continue_reading(s->view, scene_get(s, "s"), &reads, &refusal, &s->out));
-    s->lacked_memory = s->out.incomplete || s->out.failure.kind == DC_NO_MEMORY;
+    dc_ws_continue_reading(s->view, scene_get(s, "s"), &reads, &refusal, &s->out);
     scene_add_outcome(s);
 }
 
@@ -174,8 +172,7 @@ static void list_second_round(struct scene *s)
 
 static const struct scene_case the_second_round_reads_only_what_the_snapshot_needs[] = {
     {"the PV of the workload's PVC", "", "get:pv"},
-    {"a replica still uses another PVC", LOW_MEMORY USES_LOGS("p") IN_DB("p"),
-     "get:pv get:pv2 get:db-h"},
+    {"a replica still uses another PVC", USES_LOGS("p") IN_DB("p"), "get:pv get:pv2 get:db-h"},
     {"an unrelated pod uses it", POD("p") IN_DB("p") USES_LOGS("q"), "get:pv get:db-h"},
     {"a VM has no rollout", OF_VM USES_LOGS("p") "p@kubevirt.io/domain=db", "get:pv"},
     {"a stop reads its PVC into the cache", STOP, "get:pv get:data " LISTS},
@@ -226,7 +223,7 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
      OF_VM HOTPLUGGED_INTO("db") "hp#kubevirt.io=other",
      "data UntestedStorage Online OneVolume"},
     {"a disk is hotplugged only into the VMI",
-     LOW_MEMORY OF_VM INSTANCE "vmi.spec.volumes=[{'dataVolume':{'name':'more'}}]",
+     OF_VM INSTANCE "vmi.spec.volumes=[{'dataVolume':{'name':'more'}}]",
      "data UntestedStorage PartialSnapshot NoGuestAgent OneVolume"},
     {"there is no group class", DUPLICATE_PV, "data logs UntestedStorage NoGroupSnapshotClass"},
     {"group snapshots are not installed",
@@ -294,10 +291,10 @@ static void record_workloads(struct scene *s)
     const json_t *volume;
     size_t i;
 
-    SCENE_CALL(s->lacked_memory = !dc_ws_record_workloads(
-                   status, json_object_get(s->objects, "s"), &f, &refusal));
-    assert_true(s->lacked_memory || !refusal.reason);
-    s->lacked_memory &= !refusal.reason;
+    const bool is_recorded =
+        dc_ws_record_workloads(status, json_object_get(s->objects, "s"), &f, &refusal);
+
+    assert_int_equal(is_recorded, !refusal.reason);
     add_refusal(s, &refusal);
     add_each(s, "on=", dc_json_at(status, "copy.nodes"), "name");
     add_each(s, "", dc_json_at(status, "copy.workloads"), "name");
@@ -313,18 +310,17 @@ static void record_workloads(struct scene *s)
 #define VMI "vmi.kind=VirtualMachineInstance "
 
 static const struct scene_case the_status_lists_the_workloads_to_stop[] = {
-    {"a Deployment", LOW_MEMORY, "db"},
+    {"a Deployment", "", "db"},
     {"it uses another PVC",
      "db.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=logs", ""},
     {"it is being deleted", "db" DELETING, ""},
-    {"two pods on one node", LOW_MEMORY POD("a") POD("b"), "on=node db"},
+    {"two pods on one node", POD("a") POD("b"), "on=node db"},
     {"a pod without a node", POD("a") "a.spec.nodeName=null", "db"},
     {"a finished pod", POD("a") "a.status.phase=Succeeded", "db"},
     {"two workloads stop together", OTHER_WORKLOAD, "db web"},
-    {"they take turns", LOW_MEMORY OTHER_WORKLOAD "s.spec.copy.rolling=true",
-     "db web later=data"},
+    {"they take turns", OTHER_WORKLOAD "s.spec.copy.rolling=true", "db web later=data"},
     {"a pod is the source", "source.kind=Pod", "db"},
-    {"a VM", LOW_MEMORY VM "runStrategy=Always " VMI, "source"},
+    {"a VM", VM "runStrategy=Always " VMI, "source"},
     {"a VM that has to be awaited", VM "running=true " VMI "vmi.status.migrationState={}",
      "source"},
     {"a manual VM that is off", VM "runStrategy=Manual " VMI "vmi.status.phase=Succeeded",
@@ -340,8 +336,8 @@ static void record_run_state(struct scene *s)
     const json_t *workload = scene_get(s, "source");
     dc_autojson json_t *record = json_object();
 
-    SCENE_CALL(s->lacked_memory = !dc_workload_record_run_state(record, workload) ||
-                                  !dc_workload_record_when_scaled(record, workload));
+    dc_workload_record_run_state(record, workload);
+    dc_workload_record_when_scaled(record, workload);
     scene_add(s, true, "%d", (int)dc_json_int(record, "replicas"));
     scene_add(s, dc_json_str(record, "runStrategy"), "%s", dc_json_str(record, "runStrategy"));
     scene_add(s, dc_json_str(record, "whenScaled"), "%s", dc_json_str(record, "whenScaled"));
@@ -351,12 +347,12 @@ static void record_run_state(struct scene *s)
 #define SET "source.kind=StatefulSet source.spec.replicas="
 
 static const struct scene_case the_record_shows_how_to_start_each_workload[] = {
-    {"two replicas", LOW_MEMORY SET "2", "2 runs"},
+    {"two replicas", SET "2", "2 runs"},
     {"one replica", SET "1", "1 runs"},
     {"none", SET "0", "0"},
-    {"scaling would delete the PVCs", LOW_MEMORY SET "2 source." DC_WHEN_SCALED "=Delete",
+    {"scaling would delete the PVCs", SET "2 source." DC_WHEN_SCALED "=Delete",
      "2 Delete runs"},
-    {"a VM that always runs", LOW_MEMORY VM "runStrategy=Always", "1 Always runs"},
+    {"a VM that always runs", VM "runStrategy=Always", "1 Always runs"},
     {"a VM with spec.running", VM "running=true", "1 Always runs"},
     {"a halted VM that is shutting down", VM "running=false source.status.created=true",
      "0 Halted"},
@@ -372,8 +368,8 @@ static void describe_pod(struct scene *s)
     const json_t *pod = scene_get(s, "pod");
     bool writes, holds;
 
-    SCENE_CALL(writes = dc_workload_pod_uses_pvc(pod, "pod-data"));
-    SCENE_CALL(holds = dc_workload_pod_holds_pvc(pod, "pod-data"));
+    writes = dc_workload_pod_uses_pvc(pod, "pod-data");
+    holds = dc_workload_pod_holds_pvc(pod, "pod-data");
     scene_add(s, writes, "may-write");
     scene_add(s, holds, "blocks-deletion");
     scene_add(s, dc_workload_pod_stops_with_workload(pod, scene_get(s, "db")), "stops");
@@ -389,7 +385,7 @@ static void describe_pod(struct scene *s)
     "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}] "
 
 static const struct scene_case every_pod_that_can_write_is_found[] = {
-    {"a running pod", LOW_MEMORY, IN_USE},
+    {"a running pod", "", IN_USE},
     {"its node is unreachable", "pod.status.phase=Unknown", IN_USE},
     {"it is terminating", "pod" DELETING, IN_USE},
     {"it is not scheduled", "pod.spec.nodeName=null", IN_USE},

@@ -3,7 +3,6 @@
 #include "schedule_scene.h"
 
 #include "chain/lineage.h"
-#include "lib/fault.h"
 #include "lib/test.h"
 
 #define LINEAGE   ".status.volumes.0.claim@" DC_ANNOTATION_LINEAGE "="
@@ -31,12 +30,9 @@ static void apply_retention(struct scene *s)
 
     for (size_t i = 0; i < n; i++)
         taken[i].was_tried = dc_json_int(s->objects, "tried") >> i & 1;
-    if (dc_json_bool(s->objects, "out_of_memory"))
-        t_fault_arm(0);
     const struct dc_ws_member *victim =
         dc_ws_find_snapshot_to_delete(taken, n, &rules, &spared);
 
-    (void)t_fault_disarm();
     if (victim)
         dc_ws_delete_member(&s->out, scene_get(s, "db"), victim->object);
     scene_add_outcome(s);
@@ -53,7 +49,6 @@ TEST(retention_deletes_the_oldest_dispensable_snapshot)
         {"two are kept", "keep=2", "delete:s1"},
         {"all are kept", "keep=3", ""},
         {"no limit", "keep=0", ""},
-        {"out of memory", "out_of_memory=true", ""},
         {"the oldest is held", "s1.spec.hold=true", "delete:s2"},
         {"the oldest is in progress", "s1.status.phase=InProgress", "delete:s2"},
         {"the oldest is another schedule's", "s1.status.schedule.uid=other", "delete:s2"},
@@ -182,36 +177,6 @@ TEST(the_ttl_spares_held_read_and_last_snapshots)
     };
 
     scene_check(SCHEDULE EXPIRED, rows, DC_LEN(rows), apply_ttl);
-}
-
-static void expire_without_memory(struct scene *s)
-{
-    bool has_failed = true;
-
-    /* The first call builds the indexes, whose allocations must not fail. */
-    assert_true(dc_ws_is_exempt_from_ttl(s->view, scene_get(s, "s3")));
-    for (long nth = 0; has_failed; nth++) {
-        t_fault_arm(nth);
-        assert_true(dc_ws_is_exempt_from_ttl(s->view, scene_get(s, "s3")));
-        has_failed = t_fault_disarm();
-    }
-    has_failed = true;
-    for (long nth = 0; has_failed; nth++) {
-        t_fault_arm(nth);
-        const bool is_needed = dc_ws_is_held_or_read(s->view, scene_get(s, "s3"));
-
-        has_failed = t_fault_disarm();
-        assert_true(has_failed ? is_needed || s->view->incomplete : !is_needed);
-    }
-}
-
-TEST(a_failed_allocation_deletes_nothing)
-{
-    static const struct scene_case rows[] = {
-        {"every allocation", "", ""},
-    };
-
-    scene_check(SCHEDULE, rows, DC_LEN(rows), expire_without_memory);
 }
 
 static void describe_times(struct scene *s)

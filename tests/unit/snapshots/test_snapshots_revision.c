@@ -66,8 +66,8 @@ static void begin_snapshot(struct scene *s)
 #define SET SOURCE("StatefulSet") REVISION("v1", "1") REVISION("v2", "2") SET_POD("a", "v2")
 
 static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
-    {"no pod has been updated", LOW_MEMORY, "v2 data"},
-    {"the pods differ", LOW_MEMORY SET_POD("b", "v1"), "v1 data mixed"},
+    {"no pod has been updated", "", "v2 data"},
+    {"the pods differ", SET_POD("b", "v1"), "v1 data mixed"},
     {"the older pod is listed first", SET_POD("a", "v1") SET_POD("b", "v2"), "v1 data mixed"},
     {"the revisions have the same age and number",
      SET_POD("b", "v1") "v1.revision=2", "v2 data mixed"},
@@ -108,7 +108,7 @@ SCENE_TEST(a_statefulset_is_recorded_as_it_runs, SET, begin_snapshot);
 // clang-format on
 
 static const struct scene_case a_deployment_is_recorded_as_it_runs[] = {
-    {"it was edited while paused", LOW_MEMORY, "v2 data"},
+    {"it was edited while paused", "", "v2 data"},
     {"it has a canary", DEPLOYED_POD("b", "v1"), "v1 data mixed"},
     {"the numbers have one digit",
      REPLICA_SET("v1", "8") REPLICA_SET("v2", "9") DEPLOYED_POD("b", "v1"), "v1 data mixed"},
@@ -123,7 +123,7 @@ static void record_again(struct scene *s)
     dc_autojson json_t *pods = scene_list(s, DC_KUBE_POD);
     dc_autojson json_t *revisions = scene_list(s, DC_KUBE_REVISION);
 
-    assert_true(dc_ws_record_running_template(status, scene_get(s, "db"), pods, revisions));
+    dc_ws_record_running_template(status, scene_get(s, "db"), pods, revisions);
     describe_status(s, status);
 }
 
@@ -134,6 +134,8 @@ static void record_again(struct scene *s)
 static const struct scene_case a_stop_records_the_end_of_a_rollout[] = {
     {"it has finished", "", "v2"},
     {"a partition holds it", SET_POD("b", "v1"), "v1 mixed"},
+    {"no pod runs", "a=null", "v3"},
+    {"the pod's revision has no template", "v2.data=null", "v3"},
     {"the source is PVCs", "s.status={}", ""},
 };
 

@@ -223,10 +223,7 @@ static json_t *make_snapshot(void)
 
 static struct dc_ws_runs *start_runs(const json_t *snapshot, bool is_own)
 {
-    struct dc_ws_runs *runs = NULL;
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_ws_runs_new(&w.runner, snapshot, &runs, &err), 0);
+    struct dc_ws_runs *runs = dc_ws_runs_new(&w.runner, snapshot);
     dc_ws_runs_sync_with_status(runs, snapshot, !is_own);
     if (is_own)
         dc_ws_runs_freeze(runs);
@@ -258,7 +255,7 @@ static void check_thawed(struct pod slow, enum event event, int event_s)
     if (event == RESTART_THAWED)
         (void)json_object_del(status, "frozenSince");
     if (event == RESTART || event == RESTART_THAWED) {
-        assert_true(dc_ws_report_pending_thaws(runs, status));
+        dc_ws_report_pending_thaws(runs, status);
         dc_ws_runner_done(&w.runner);
         runs = start_runs(snapshot, false);
     }

@@ -48,7 +48,10 @@ void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const j
 void dc_ws_create_clone(const json_t *snapshot, const json_t *volume, struct dc_outcome *out);
 void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *volume,
                        struct dc_outcome *out);
-/* Updates `volume`, which belongs to `status`. Returns false if out of memory. */
+/*
+ * Updates `volume`, which belongs to `status`. Returns false if the record of the PVC is
+ * incomplete.
+ */
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy);
 /* Describes a rejected request. For a missing permission, gives the command that grants it. */
 void dc_ws_describe_rejection(const struct dc_view *v, const json_t *snapshot,

@@ -50,14 +50,13 @@ void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const j
 /* The labels keep the copy out of other snapshots and of Velero's backups. */
 static json_t *build_metadata(const json_t *snapshot, const json_t *volume)
 {
-    dc_autojson json_t *metadata =
+    json_t *metadata =
         dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(volume, "copyName"));
     json_t *labels = json_pack("{ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
                                DC_LABEL_TEMPORARY, "true", DC_LABEL_NO_BACKUP, "true");
 
-    return json_object_update_new(json_object_get(metadata, "labels"), labels) == 0
-               ? dc_steal(metadata)
-               : NULL;
+    (void)json_object_update_new(json_object_get(metadata, "labels"), labels);
+    return metadata;
 }
 
 void dc_ws_create_clone(const json_t *snapshot, const json_t *volume, struct dc_outcome *out)
@@ -77,11 +76,11 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
     const char *class = dc_json_str(snapshot, "spec.copy.storageClassName");
     dc_autojson json_t *metadata = build_metadata(snapshot, volume);
 
-    out->incomplete |= !dc_json_put(
-        metadata, "annotations",
-        json_pack("{ss ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
-                  DC_ANNOTATION_SOURCE_USAGE, "{}", DC_ANNOTATION_IMMEDIATE, "true",
-                  DC_ANNOTATION_NEAR_CLAIM, dc_json_text_or_empty(volume, "claimName")));
+    (void)dc_json_put(metadata, "annotations",
+                      json_pack("{ss ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
+                                DC_ANNOTATION_SOURCE_USAGE, "{}", DC_ANNOTATION_IMMEDIATE,
+                                "true", DC_ANNOTATION_NEAR_CLAIM,
+                                dc_json_text_or_empty(volume, "claimName")));
     json_t *resources =
         dc_build_storage_request(json_incref(json_object_get(volume, "restoreSize")));
     json_t *clone =
@@ -96,9 +95,8 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
 
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy)
 {
-    if (!dc_json_put(volume, "readyToUse",
-                     json_boolean(copy->is_complete && !dc_json_is_deleting(copy->claim))))
-        return false;
+    (void)dc_json_put(volume, "readyToUse",
+                      json_boolean(copy->is_complete && !dc_json_is_deleting(copy->claim)));
     if (!copy->is_complete || json_object_get(volume, "copyUID"))
         return true;
     /*

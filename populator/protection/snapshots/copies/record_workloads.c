@@ -13,22 +13,21 @@ bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
     struct dc_stop_verdict verdict = {0};
 
     dc_check_vm_state(f->workload, f->instance, &verdict);
-    if (verdict.result == DC_STOP_REFUSE) {
-        refusal->reason = verdict.reason;
-        (void)snprintf(refusal->message, sizeof refusal->message, "%s", verdict.message);
-        return false;
-    }
-    if (!dc_json_put(status, "copy",
-                     json_pack("{ss ss}", "phase", "Checking", "message",
-                               "preparing to stop the workload")))
-        return false;
+    if (verdict.result == DC_STOP_REFUSE)
+        return dc_ws_refuse(refusal, verdict.reason, "%s", verdict.message);
+    (void)dc_json_put(
+        status, "copy",
+        json_pack("{ss ss}", "phase", "Checking", "message", "preparing to stop the workload"));
     const json_t *named = dc_json_text_is(f->workload, "kind", "Pod") ? NULL : f->workload;
     dc_autojson json_t *candidates =
         dc_stop_list_candidates(named, f->stateful_sets, f->deployments);
 
-    return candidates && dc_stop_add_nodes(status, f->pods) &&
-           (named ? dc_stop_add_workload(status, named)
-                  : dc_stop_add_users(status, candidates, f->claims, f->pods)) &&
-           (!dc_json_bool(snapshot, "spec.copy.rolling") ||
-            dc_group_assign(status, candidates, f->pods));
+    dc_stop_add_nodes(status, f->pods);
+    if (named)
+        dc_stop_add_workload(status, named);
+    else
+        dc_stop_add_users(status, candidates, f->claims, f->pods);
+    if (dc_json_bool(snapshot, "spec.copy.rolling"))
+        dc_group_assign(status, candidates, f->pods);
+    return true;
 }

@@ -108,27 +108,32 @@ static bool ends_stop(const struct dc_ws_stop_plan *plan)
 }
 
 /* The snapshot may have waited for a rollout, so the pods' revision is recorded again. */
-static bool begin_stop(json_t *status, const struct dc_view *v,
+static void begin_stop(json_t *status, const struct dc_view *v,
                        const struct dc_ws_stop_facts *f)
 {
     const json_t *workload = dc_json_find(f->stop.workloads, "metadata.uid",
                                           dc_json_text_or_empty(status, "sourceUID"));
 
-    return (dc_group_get_current(status) > 0 ||
-            dc_ws_record_running_template(status, workload, f->stop.pods, f->stop.related)) &&
-           dc_stop_begin(status, &f->stop, f->verdict.message, v->now);
+    if (dc_group_get_current(status) == 0)
+        dc_ws_record_running_template(status, workload, f->stop.pods, f->stop.related);
+    dc_stop_begin(status, &f->stop, f->verdict.message, v->now);
 }
 
 /* A pod may go to another node while the copies are being provisioned. */
-static bool record_stop(json_t *status, const struct dc_view *v,
+static void record_stop(json_t *status, const struct dc_view *v,
                         const struct dc_ws_stop_facts *f, const struct dc_ws_stop_plan *plan)
 {
-    if (dc_json_bool(status, "stopped"))
-        return !ends_stop(plan) || dc_stop_end(status, v->now);
-    return dc_stop_add_nodes(status, f->stop.pods) &&
-           dc_turn_set_queued(status, plan->is_queued, v->wall_ms) &&
-           (plan->phase == DC_WS_COPY_STOPPING ? begin_stop(status, v, f)
-                                               : dc_json_put(status, "stopped", json_false()));
+    if (dc_json_bool(status, "stopped")) {
+        if (ends_stop(plan))
+            dc_stop_end(status, v->now);
+        return;
+    }
+    dc_stop_add_nodes(status, f->stop.pods);
+    dc_turn_set_queued(status, plan->is_queued, v->wall_ms);
+    if (plan->phase == DC_WS_COPY_STOPPING)
+        begin_stop(status, v, f);
+    else
+        (void)dc_json_put(status, "stopped", json_false());
 }
 
 static json_t *build_status(const struct dc_view *v, const struct dc_ws_stop_facts *f,
@@ -142,16 +147,20 @@ static json_t *build_status(const struct dc_view *v, const struct dc_ws_stop_fac
     /* The cause of a failure is kept. */
     const bool has_message = plan->message[0] && !json_object_get(copy, "failure");
 
-    if (!dc_json_put(copy, "phase", json_string(dc_ws_copy_phase_name(plan->phase))) ||
-        !record_stop(status, v, f, plan) ||
-        (starts_copying && !dc_json_put(copy, "startTime", json_string(v->now))) ||
-        (has_ended && !dc_json_put(copy, "endTime", json_string(v->now))) ||
-        (plan->advances_group && !dc_group_advance(status)) ||
-        (has_message && !dc_json_put(copy, "message", json_string(plan->message))) ||
-        (plan->failure && !dc_json_put(copy, "failure", json_string(plan->failure))))
+    (void)dc_json_put(copy, "phase", json_string(dc_ws_copy_phase_name(plan->phase)));
+    record_stop(status, v, f, plan);
+    if (has_message && !dc_json_put(copy, "message", json_string(plan->message)))
         return NULL;
-    if (plan->advances_group)
+    if (starts_copying)
+        (void)dc_json_put(copy, "startTime", json_string(v->now));
+    if (has_ended)
+        (void)dc_json_put(copy, "endTime", json_string(v->now));
+    if (plan->failure)
+        (void)dc_json_put(copy, "failure", json_string(plan->failure));
+    if (plan->advances_group) {
+        dc_group_advance(status);
         (void)json_object_del(copy, "startTime");
+    }
     if (plan->phase == DC_WS_COPY_FINISHED && !json_object_get(copy, "failure"))
         (void)json_object_del(copy, "message");
     return dc_steal(status);

@@ -16,7 +16,7 @@ int64_t dc_ws_find_restart_deadline(struct dc_view *v);
 
 /*
  * Adds status.copy, which records the workloads to stop and the nodes of their pods. Returns
- * false if the snapshot is refused (refusal->reason is set) or if out of memory.
+ * false if the snapshot is refused (refusal->reason is set).
  */
 bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
                             const struct dc_ws_findings *f, struct dc_ws_refusal *refusal);
