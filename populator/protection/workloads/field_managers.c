@@ -43,17 +43,16 @@ static json_t *make_own_entry(enum dc_kube_kind kind)
 static json_t *make_entries(enum dc_kube_kind kind, const json_t *present,
                             const json_t *previous)
 {
-    dc_autojson json_t *entries = previous ? json_deep_copy(previous) : json_array();
+    json_t *entries = previous ? json_deep_copy(previous) : json_array();
     json_t *entry;
     size_t i;
 
     json_array_foreach (present, i, entry)
-        if (!is_own_entry(entry) && json_array_append(entries, entry) != 0)
-            return NULL;
-    if ((kind == DC_KUBE_PVC || json_array_size(entries) == 0) &&
-        json_array_append_new(entries, make_own_entry(kind)) != 0)
-        return NULL;
-    return dc_steal(entries);
+        if (!is_own_entry(entry))
+            (void)json_array_append(entries, entry);
+    if (kind == DC_KUBE_PVC || json_array_size(entries) == 0)
+        (void)json_array_append_new(entries, make_own_entry(kind));
+    return entries;
 }
 
 void dc_release_fields(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,

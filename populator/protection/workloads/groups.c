@@ -33,10 +33,10 @@ enum dc_group_turn dc_group_get_turn(const json_t *status, const json_t *volume)
     return group == current ? DC_GROUP_CURRENT : DC_GROUP_LATER;
 }
 
-bool dc_group_advance(json_t *status)
+void dc_group_advance(json_t *status)
 {
-    return dc_json_put(dc_stop_get_section(status), "group",
-                       json_integer(dc_group_get_current(status) + 1));
+    (void)dc_json_put(dc_stop_get_section(status), "group",
+                      json_integer(dc_group_get_current(status) + 1));
 }
 
 /* --- Assigning the groups --- */
@@ -76,18 +76,16 @@ static void join_claims(struct partition *p, const json_t *names)
 }
 
 /* `user` is a pod, or a workload that stands for one pod. */
-static bool join_claims_of(struct partition *p, const char *kind, const json_t *user)
+static void join_claims_of(struct partition *p, const char *kind, const json_t *user)
 {
     dc_autojson json_t *source = json_pack("{ss}", "kind", kind);
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    if (!source || !dc_workload_find_volumes(source, user, NULL, &used))
-        return false;
+    (void)dc_workload_find_volumes(source, user, NULL, &used);
     join_claims(p, used.claims);
-    return true;
 }
 
-static bool join_replicas(struct partition *p, const json_t *workload)
+static void join_replicas(struct partition *p, const json_t *workload)
 {
     const int64_t start = dc_json_int(workload, "spec.ordinals.start");
     /* Without volumeClaimTemplates, all replicas use the same PVCs. */
@@ -103,14 +101,12 @@ static bool join_replicas(struct partition *p, const json_t *workload)
         dc_autojson json_t *replica =
             json_pack("{s{ss} so}", "metadata", "name", dc_name(workload), "spec", spec);
 
-        if (!replica || !join_claims_of(p, dc_json_text_or_empty(workload, "kind"), replica))
-            return false;
+        join_claims_of(p, dc_json_text_or_empty(workload, "kind"), replica);
     }
-    return true;
 }
 
 /* Gives the volumes of a set the next number, unless the set is empty. */
-static bool number_set(const struct partition *p, size_t set, json_int_t *next)
+static void number_set(const struct partition *p, size_t set, json_int_t *next)
 {
     const json_int_t group = *next;
     json_t *volume;
@@ -120,13 +116,12 @@ static bool number_set(const struct partition *p, size_t set, json_int_t *next)
         if (p->sets[i] != set)
             continue;
         *next = group + 1;
-        if (group > 0 && !dc_json_put(volume, "group", json_integer(group)))
-            return false;
+        if (group > 0)
+            (void)dc_json_put(volume, "group", json_integer(group));
     }
-    return true;
 }
 
-bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods)
+void dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods)
 {
     struct partition p = {.volumes = json_object_get(status, "volumes")};
     const json_t *each;
@@ -135,18 +130,15 @@ bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods
 
     /* An operation waits for a Job, which must not make it stop all replicas at once. */
     json_array_foreach (pods, i, each)
-        if (dc_workload_find_replacing_controller(each) && !join_claims_of(&p, "Pod", each))
-            return false;
+        if (dc_workload_find_replacing_controller(each))
+            join_claims_of(&p, "Pod", each);
     json_array_foreach (workloads, i, each) {
         /* All PVCs of a VM, including its state, stop together. */
         if (dc_workload_is_vm(each))
-            return true;
-        if (!join_replicas(&p, each))
-            return false;
+            return;
+        join_replicas(&p, each);
     }
-    (void)number_set(&p, 0, &next); /* Group 0 is not written, so this cannot fail. */
+    number_set(&p, 0, &next);
     for (size_t set = json_array_size(p.volumes); set > 0; set--)
-        if (!number_set(&p, set, &next))
-            return false;
-    return true;
+        number_set(&p, set, &next);
 }

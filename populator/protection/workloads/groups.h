@@ -25,7 +25,6 @@ static inline bool dc_group_has_next(const json_t *status)
 /*
  * Numbers the groups. PVCs that nothing uses come first, and then the replicas from the last to
  * the first, as in a rolling update. `workloads` covers pods that are missing at the moment.
- * This and the next function return false if out of memory.
  */
-bool dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods);
-bool dc_group_advance(json_t *status);
+void dc_group_assign(json_t *status, const json_t *workloads, const json_t *pods);
+void dc_group_advance(json_t *status);

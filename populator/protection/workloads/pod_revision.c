@@ -29,18 +29,17 @@ enum dc_kube_kind dc_workload_get_revision_kind(const json_t *workload)
 
 json_t *dc_workload_list_revisions(const json_t *workload, const json_t *pods)
 {
-    dc_autojson json_t *names = json_array();
+    json_t *names = json_array();
     const json_t *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod) {
         const char *name = get_revision_name(workload, pod);
 
-        if (name && dc_kube_is_name(name) && !dc_json_strings_contain(names, name) &&
-            json_array_append_new(names, json_string(name)) != 0)
-            return NULL;
+        if (name && dc_kube_is_name(name) && !dc_json_strings_contain(names, name))
+            (void)json_array_append_new(names, json_string(name));
     }
-    return dc_steal(names);
+    return names;
 }
 
 static int64_t get_number(const json_t *revision)
@@ -84,7 +83,7 @@ static json_t *copy_template(const json_t *workload, const json_t *revision)
     return template;
 }
 
-bool dc_workload_find_running_revision(const json_t *workload, const json_t *pods,
+void dc_workload_find_running_revision(const json_t *workload, const json_t *pods,
                                        const json_t *revisions, struct dc_running_revision *ret)
 {
     dc_autojson json_t *names = dc_workload_list_revisions(workload, pods);
@@ -101,9 +100,7 @@ bool dc_workload_find_running_revision(const json_t *workload, const json_t *pod
             (!oldest || is_older(revision, oldest)))
             oldest = revision;
     }
-    *ret =
-        (struct dc_running_revision){.template = names ? copy_template(workload, oldest) : NULL,
-                                     .name = dc_json_str(oldest, "metadata.name"),
-                                     .is_mixed = oldest && json_array_size(names) > 1};
-    return ret->template != NULL;
+    *ret = (struct dc_running_revision){.template = copy_template(workload, oldest),
+                                        .name = dc_json_str(oldest, "metadata.name"),
+                                        .is_mixed = oldest && json_array_size(names) > 1};
 }

@@ -11,7 +11,7 @@
 #include "kube/resource.h"
 
 enum dc_kube_kind dc_workload_get_revision_kind(const json_t *workload);
-/* Returns a new array with each name of the pods' revisions, or NULL if out of memory. */
+/* Returns a new array with each name of the pods' revisions. */
 json_t *dc_workload_list_revisions(const json_t *workload, const json_t *pods);
 
 struct dc_running_revision {
@@ -23,9 +23,8 @@ struct dc_running_revision {
 
 /*
  * `revisions` has the objects as an array, or by name. Those that are missing or that the
- * workload does not own are ignored. `workload` must have a template. Returns false if out of
- * memory.
+ * workload does not own are ignored. `workload` must have a template.
  */
-bool dc_workload_find_running_revision(const json_t *workload, const json_t *pods,
+void dc_workload_find_running_revision(const json_t *workload, const json_t *pods,
                                        const json_t *revisions,
                                        struct dc_running_revision *ret);

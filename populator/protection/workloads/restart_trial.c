@@ -39,7 +39,7 @@ static const json_t *find_template(const struct dc_stop *stop, const json_t *pod
 }
 
 /* A volumeClaimTemplate replaces a volume of the same name. */
-static bool add_claim_volumes(json_t *spec, const json_t *workload, const json_t *pod)
+static void add_claim_volumes(json_t *spec, const json_t *workload, const json_t *pod)
 {
     const json_t *claims = dc_json_at(workload, "spec.volumeClaimTemplates");
     dc_autojson json_t *volumes = json_array();
@@ -47,14 +47,12 @@ static bool add_claim_volumes(json_t *spec, const json_t *workload, const json_t
     size_t i;
 
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
-        if (dc_json_find(claims, "metadata.name", dc_json_text_or_empty(volume, "name")) &&
-            json_array_append(volumes, volume) != 0)
-            return false;
+        if (dc_json_find(claims, "metadata.name", dc_json_text_or_empty(volume, "name")))
+            (void)json_array_append(volumes, volume);
     json_array_foreach (json_object_get(spec, "volumes"), i, volume)
-        if (!dc_json_find(claims, "metadata.name", dc_json_text_or_empty(volume, "name")) &&
-            json_array_append(volumes, volume) != 0)
-            return false;
-    return dc_json_put(spec, "volumes", dc_steal(volumes));
+        if (!dc_json_find(claims, "metadata.name", dc_json_text_or_empty(volume, "name")))
+            (void)json_array_append(volumes, volume);
+    (void)dc_json_put(spec, "volumes", dc_steal(volumes));
 }
 
 /* Policies may require an owner. blockOwnerDeletion would need a further permission. */
@@ -78,8 +76,7 @@ static json_t *build_pod(const struct dc_stop *stop, const json_t *pod, const js
 
     for (size_t i = 0; is_pod && i < DC_LEN(added_later); i++)
         (void)json_object_del(spec, added_later[i]); /* May be absent. */
-    if (!add_claim_volumes(spec, dc_stop_find_owner(stop, pod), pod))
-        return NULL;
+    add_claim_volumes(spec, dc_stop_find_owner(stop, pod), pod);
     json_t *metadata = json_pack(
         "{ss ss sO* sO* so}", "name", dc_name(pod), "namespace", dc_namespace(pod), "labels",
         dc_json_at(template, "metadata.labels"), "annotations",
@@ -100,7 +97,6 @@ static void read_references(const json_t *pod, struct dc_outcome *out)
     dc_autojson json_t *reduced = json_pack("{sO}", "spec", spec);
     dc_autojson json_t *references = dc_workload_find_references(reduced);
 
-    out->incomplete |= !reduced || !references;
     json_array_foreach (references, i, reference) {
         const struct dc_kube_request request = {
             .verb = DC_KUBE_GET,
@@ -144,7 +140,7 @@ static void add_requests(const struct dc_stop *stop, struct dc_outcome *out)
             continue;
         json_t *next = build_pod(stop, pod, template);
 
-        out->incomplete |= json_array_append_new(tried, json_pack("O", template)) != 0;
+        (void)json_array_append_new(tried, json_pack("O", template));
         /* A pod that is not Ready may be waiting for such an object already. */
         if (dc_stop_count_ready_pods(stop, dc_stop_find_owner(stop, pod)) > 0)
             read_references(next, out);

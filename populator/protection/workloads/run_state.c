@@ -44,18 +44,17 @@ bool dc_workload_is_running(const json_t *workload)
                                        : dc_workload_count_replicas(workload) > 0;
 }
 
-bool dc_workload_record_run_state(json_t *record, const json_t *workload)
+void dc_workload_record_run_state(json_t *record, const json_t *workload)
 {
-    return dc_json_put(record, "replicas",
-                       json_integer(dc_workload_count_replicas(workload))) &&
-           (!dc_workload_is_vm(workload) ||
-            dc_json_put(record, "runStrategy", json_string(get_run_strategy(workload))));
+    (void)dc_json_put(record, "replicas", json_integer(dc_workload_count_replicas(workload)));
+    if (dc_workload_is_vm(workload))
+        (void)dc_json_put(record, "runStrategy", json_string(get_run_strategy(workload)));
 }
 
-bool dc_workload_record_when_scaled(json_t *record, const json_t *workload)
+void dc_workload_record_when_scaled(json_t *record, const json_t *workload)
 {
-    return !dc_json_text_is(workload, DC_WHEN_SCALED, "Delete") ||
-           dc_json_put(record, "whenScaled", json_string("Delete"));
+    if (dc_json_text_is(workload, DC_WHEN_SCALED, "Delete"))
+        (void)dc_json_put(record, "whenScaled", json_string("Delete"));
 }
 
 bool dc_workload_revert_stop(json_t *manifest, const json_t *record)
@@ -65,17 +64,17 @@ bool dc_workload_revert_stop(json_t *manifest, const json_t *record)
     /* Other objects may share the spec. */
     json_t *spec = json_deep_copy(json_object_get(manifest, "spec"));
 
-    if (!dc_json_put(manifest, "spec", spec))
-        return false;
+    (void)dc_json_put(manifest, "spec", spec);
     if (json_object_get(spec, "running"))
         return dc_json_put(spec, "running", json_true());
     if (dc_workload_is_vm(manifest))
         return json_object_set(spec, "runStrategy", json_object_get(record, "runStrategy")) ==
                0;
-    return json_object_set(spec, "replicas", json_object_get(record, "replicas")) == 0 &&
-           (!dc_json_str(record, "whenScaled") ||
-            dc_json_put(dc_json_object_at(spec, "persistentVolumeClaimRetentionPolicy"),
-                        "whenScaled", json_string("Delete")));
+    (void)json_object_set(spec, "replicas", json_object_get(record, "replicas"));
+    if (dc_json_str(record, "whenScaled"))
+        (void)dc_json_put(dc_json_object_at(spec, "persistentVolumeClaimRetentionPolicy"),
+                          "whenScaled", json_string("Delete"));
+    return true;
 }
 
 static void set_run_strategy(struct dc_outcome *out, const json_t *vm, const char *strategy)
@@ -95,9 +94,9 @@ static json_t *build_scale_patch(const json_t *workload, int64_t replicas,
 {
     dc_autojson json_t *spec = json_pack("{sI}", "replicas", (json_int_t)replicas);
 
-    if (when_scaled && !dc_json_put(spec, "persistentVolumeClaimRetentionPolicy",
-                                    json_pack("{ss}", "whenScaled", when_scaled)))
-        return NULL;
+    if (when_scaled)
+        (void)dc_json_put(spec, "persistentVolumeClaimRetentionPolicy",
+                          json_pack("{ss}", "whenScaled", when_scaled));
     return json_pack("{s{ss} sO}", "metadata", "resourceVersion",
                      dc_json_text_or_empty(workload, "metadata.resourceVersion"), "spec", spec);
 }

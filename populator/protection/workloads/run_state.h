@@ -25,15 +25,15 @@ bool dc_workload_is_running(const json_t *workload);
 
 /*
  * Records the replica count and run strategy of `workload`, which may be NULL. Call it before
- * the first stop. Returns false if out of memory.
+ * the first stop.
  */
-bool dc_workload_record_run_state(json_t *record, const json_t *workload);
-/* Records whenScaled: Delete. Call it before every stop. Returns false if out of memory. */
-bool dc_workload_record_when_scaled(json_t *record, const json_t *workload);
+void dc_workload_record_run_state(json_t *record, const json_t *workload);
+/* Records whenScaled: Delete. Call it before every stop. */
+void dc_workload_record_when_scaled(json_t *record, const json_t *workload);
 
 /*
  * Reverts the effect of dc_workload_stop() in a manifest, unless the workload has been started
- * since. `record` may be NULL. Returns false if out of memory.
+ * since. `record` may be NULL. Returns false if a VM's record lacks its run strategy.
  */
 bool dc_workload_revert_stop(json_t *manifest, const json_t *record);
 

@@ -138,36 +138,34 @@ struct dc_stop_state dc_stop_observe(const struct dc_stop *stop)
 /* --- The records --- */
 
 /* `stop` has the status from before the stop, and `record` belongs to the next one. */
-static bool reset_record(json_t *record, const struct dc_stop *stop)
+static void reset_record(json_t *record, const struct dc_stop *stop)
 {
     const json_t *workload = dc_stop_find_workload(stop, record);
     const int64_t ready = dc_stop_count_ready_pods(stop, workload);
 
     (void)json_object_del(record, "whenScaled"); /* These may be absent. */
     (void)json_object_del(record, "readyReplicas");
+    (void)dc_json_put(record, "replicas", json_integer(0));
     /* A VM with the run strategy Manual stays off afterwards. */
-    return dc_json_put(record, "replicas", json_integer(0)) &&
-           (ready == 0 || dc_json_text_is(workload, "spec.runStrategy", "Manual") ||
-            dc_json_put(record, "readyReplicas", json_integer(ready)));
+    if (ready > 0 && !dc_json_text_is(workload, "spec.runStrategy", "Manual"))
+        (void)dc_json_put(record, "readyReplicas", json_integer(ready));
 }
 
-bool dc_stop_record_changes(json_t *status, const struct dc_stop *stop)
+void dc_stop_record_changes(json_t *status, const struct dc_stop *stop)
 {
     dc_stop_foreach_record (status, record) {
         const json_t *workload = dc_stop_find_workload(stop, record);
 
         if (!needs_scale_down(stop, record))
             continue;
-        if ((dc_json_int(record, "replicas") == 0 &&
-             !dc_workload_record_run_state(record, workload)) ||
-            !dc_workload_record_when_scaled(record, workload))
-            return false;
+        if (dc_json_int(record, "replicas") == 0)
+            dc_workload_record_run_state(record, workload);
+        dc_workload_record_when_scaled(record, workload);
     }
-    return true;
 }
 
 /* The later groups of an operation check that these pods have come back as they were. */
-static bool record_revisions(json_t *status, const struct dc_stop *stop)
+static void record_revisions(json_t *status, const struct dc_stop *stop)
 {
     const json_t *pod;
     json_t *volume;
@@ -178,41 +176,39 @@ static bool record_revisions(json_t *status, const struct dc_stop *stop)
             continue;
         json_array_foreach (stop->pods, k, pod)
             if (dc_json_label(pod, DC_LABEL_REVISION) &&
-                dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")) &&
-                !dc_json_put(volume, "podRevision",
-                             json_string(dc_json_label(pod, DC_LABEL_REVISION))))
-                return false;
+                dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+                (void)dc_json_put(volume, "podRevision",
+                                  json_string(dc_json_label(pod, DC_LABEL_REVISION)));
     }
-    return true;
 }
 
-bool dc_stop_begin(json_t *status, const struct dc_stop *stop, const char *warning,
+void dc_stop_begin(json_t *status, const struct dc_stop *stop, const char *warning,
                    const char *now)
 {
     json_t *section = dc_stop_get_section(status);
 
     dc_stop_foreach_record (status, record)
-        if (!reset_record(record, stop))
-            return false;
+        reset_record(record, stop);
     dc_condition_remove(status, DC_WORKLOAD_READY);
     (void)json_object_del(section, "deletesPods"); /* May be absent. */
-    return dc_stop_record_changes(status, stop) &&
-           (!dc_group_has_next(status) || record_revisions(status, stop)) &&
-           (!dc_budgets_judge(stop).prevent_eviction ||
-            dc_json_put(section, "deletesPods", json_true())) &&
-           dc_json_put(section, "stopTime", json_string(now)) &&
-           (!warning[0] || dc_json_put(status, "startWarning", json_string(warning))) &&
-           dc_json_put(status, "stopped", json_true());
+    dc_stop_record_changes(status, stop);
+    if (dc_group_has_next(status))
+        record_revisions(status, stop);
+    if (dc_budgets_judge(stop).prevent_eviction)
+        (void)dc_json_put(section, "deletesPods", json_true());
+    (void)dc_json_put(section, "stopTime", json_string(now));
+    (void)dc_json_put(status, "stopped", json_true());
+    if (warning[0])
+        (void)dc_json_put(status, "startWarning", json_string(warning));
 }
 
-bool dc_stop_end(json_t *status, const char *now)
+void dc_stop_end(json_t *status, const char *now)
 {
-    (void)json_object_set_new(status, "stopped", json_false()); /* The key exists. */
+    (void)dc_json_put(status, "stopped", json_false());
     dc_stop_foreach_record (status, record)
         if (json_object_get(record, "readyReplicas"))
-            return dc_condition_put(status, DC_WORKLOAD_READY, "Unknown", DC_PODS_STARTING,
-                                    "waiting for the pods to become Ready", now);
-    return true;
+            (void)dc_condition_put(status, DC_WORKLOAD_READY, "Unknown", DC_PODS_STARTING,
+                                   "waiting for the pods to become Ready", now);
 }
 
 /* --- Requests --- */

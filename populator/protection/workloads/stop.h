@@ -17,7 +17,6 @@
  * The status has a record of each workload. A snapshot has them in copy.workloads, and a
  * restore of PVCs in workloads. If a restore's target is a workload, the status itself is its
  * record. During a stop, a record has replicas only if its workload was halted or scaled.
- * Functions that change a status return false if out of memory.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
@@ -85,25 +84,25 @@ int64_t dc_stop_get_time(const json_t *operation);
 bool dc_stop_is_held(const json_t *operation);
 
 /* Appends the items of a list to `all`, with the kind that they lack. */
-bool dc_stop_append_items(json_t *all, const char *kind, const json_t *items);
+void dc_stop_append_items(json_t *all, const char *kind, const json_t *items);
 /*
  * Returns a new array of `workload` or, if that is NULL, of the items of both lists with their
- * kinds. Returns NULL if out of memory.
+ * kinds.
  */
 json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_sets,
                                 const json_t *deployments);
-bool dc_stop_add_workload(json_t *status, const json_t *workload);
+void dc_stop_add_workload(json_t *status, const json_t *workload);
 /*
  * Adds the candidates that use a PVC in status.volumes, and the controllers of the other pods
  * that do. `claims` lists existing PVCs.
  */
-bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
+void dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
                        const json_t *pods);
 /* Appends an object to `workloads` for each foreign record, so that its pods have an owner. */
-bool dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads);
+void dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads);
 
 /* Adds the nodes on which `pods` use the PVCs. */
-bool dc_stop_add_nodes(json_t *status, const json_t *pods);
+void dc_stop_add_nodes(json_t *status, const json_t *pods);
 /* Returns the name of recorded node i, or NULL after the last. */
 const char *dc_stop_get_node(const json_t *status, size_t i);
 /* Returns a recorded node that is down, so that its pods may still write, or NULL. */
@@ -168,13 +167,13 @@ struct dc_stop_state {
 struct dc_stop_state dc_stop_observe(const struct dc_stop *stop);
 
 /* Sets status.stopped, and records how the workloads run. `warning` may be "". */
-bool dc_stop_begin(json_t *status, const struct dc_stop *stop, const char *warning,
+void dc_stop_begin(json_t *status, const struct dc_stop *stop, const char *warning,
                    const char *now);
 /* Records what dc_stop_workloads() will change. The result must be stored before each call. */
-bool dc_stop_record_changes(json_t *status, const struct dc_stop *stop);
+void dc_stop_record_changes(json_t *status, const struct dc_stop *stop);
 /* Call only while the fence is up, or for a dry run. */
 void dc_stop_workloads(const struct dc_stop *stop, struct dc_outcome *out);
 /* Call only once the fence is down. */
 void dc_stop_start_workloads(const struct dc_stop *stop, struct dc_outcome *out);
 /* Clears status.stopped, and adds the condition WorkloadReady if any pod was Ready. */
-bool dc_stop_end(json_t *status, const char *now);
+void dc_stop_end(json_t *status, const char *now);

@@ -277,10 +277,10 @@ static const json_t *find_current_volume(const struct check_context *c, const ch
     return dc_view_get(c->view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 }
 
-/* Returns the PVs with which the pods will start, by PVC name, or NULL if out of memory. */
+/* Returns the PVs with which the pods will start, by PVC name. */
 static json_t *map_volumes_after_restart(const struct check_context *c)
 {
-    dc_autojson json_t *map = json_object();
+    json_t *map = json_object();
     const json_t *pod, *volume;
     size_t i, k;
 
@@ -289,13 +289,12 @@ static json_t *map_volumes_after_restart(const struct check_context *c)
             const char *name = dc_workload_get_claim_name(volume);
             const json_t *next = c->swap ? json_object_get(c->swap->volumes, name) : NULL;
 
-            if (name &&
-                !dc_json_put(map, name,
-                             json_pack("O?", next ? next : find_current_volume(c, name))))
-                return NULL;
+            if (name)
+                (void)dc_json_put(map, name,
+                                  json_pack("O?", next ? next : find_current_volume(c, name)));
         }
     }
-    return dc_steal(map);
+    return map;
 }
 
 /* See supportsFSGroup() in Kubernetes, pkg/volume/csi/csi_mounter.go. */

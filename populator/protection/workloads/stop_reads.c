@@ -138,17 +138,18 @@ void dc_stop_read(const json_t *operation, struct dc_outcome *out)
 
 /* --- Responses --- */
 
-static bool store_object(json_t *workloads, json_t *related, json_t *body)
+static void store_object(json_t *workloads, json_t *related, json_t *body)
 {
     char kind[KIND_SIZE];
 
     (void)snprintf(kind, sizeof kind, "%s", dc_json_text_or_empty(body, "kind"));
-    if (!dc_ends_with(kind, "List"))
-        return json_array_append(strcmp(kind, "VirtualMachineInstance") == 0 ? related
-                                                                             : workloads,
-                                 body) == 0;
-    kind[strlen(kind) - strlen("List")] = '\0';
-    return dc_stop_append_items(related, kind, json_object_get(body, "items"));
+    if (dc_ends_with(kind, "List")) {
+        kind[strlen(kind) - strlen("List")] = '\0';
+        dc_stop_append_items(related, kind, json_object_get(body, "items"));
+    } else {
+        (void)json_array_append(
+            strcmp(kind, "VirtualMachineInstance") == 0 ? related : workloads, body);
+    }
 }
 
 /*
@@ -163,14 +164,13 @@ static bool is_denied_list(const struct dc_answer *a)
 int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answers, size_t n,
                           json_t *workloads, json_t *related, struct dc_err *err)
 {
-    bool is_stored =
-        dc_stop_add_foreign_workloads(json_object_get(operation, "status"), workloads);
     json_t *workload;
     size_t i;
 
-    for (const struct dc_answer *a = answers; is_stored && a < answers + n; a++) {
+    dc_stop_add_foreign_workloads(json_object_get(operation, "status"), workloads);
+    for (const struct dc_answer *a = answers; a < answers + n; a++) {
         if (a->answer == DC_KUBE_DONE) {
-            is_stored = store_object(workloads, related, a->body);
+            store_object(workloads, related, a->body);
         } else if (a->answer != DC_KUBE_NOT_FOUND && !is_denied_list(a)) {
             *err = a->err;
             return -1;
@@ -178,7 +178,7 @@ int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answe
     }
     json_array_foreach (workloads, i, workload)
         dc_vm_apply_instance(workload, related);
-    return is_stored ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+    return 0;
 }
 
 /* If only the list of pods has failed, the workloads can still be started. */

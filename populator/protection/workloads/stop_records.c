@@ -63,7 +63,7 @@ bool dc_stop_is_held(const json_t *operation)
 
 /* --- Workloads --- */
 
-bool dc_stop_append_items(json_t *all, const char *kind, const json_t *items)
+void dc_stop_append_items(json_t *all, const char *kind, const json_t *items)
 {
     json_t *item;
     size_t i;
@@ -71,10 +71,9 @@ bool dc_stop_append_items(json_t *all, const char *kind, const json_t *items)
     json_array_foreach (items, i, item) {
         dc_autojson json_t *copy = json_pack("{ss}", "kind", kind);
 
-        if (json_object_update(copy, item) != 0 || json_array_append(all, copy) != 0)
-            return false;
+        (void)json_object_update(copy, item);
+        (void)json_array_append(all, copy);
     }
-    return true;
 }
 
 json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_sets,
@@ -84,21 +83,19 @@ json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_s
         return json_pack("[O]", workload);
     dc_autojson json_t *all = json_array();
 
-    return dc_stop_append_items(all, "StatefulSet", stateful_sets) &&
-                   dc_stop_append_items(all, "Deployment", deployments)
-               ? dc_steal(all)
-               : NULL;
+    dc_stop_append_items(all, "StatefulSet", stateful_sets);
+    dc_stop_append_items(all, "Deployment", deployments);
+    return dc_steal(all);
 }
 
-bool dc_stop_add_workload(json_t *status, const json_t *workload)
+void dc_stop_add_workload(json_t *status, const json_t *workload)
 {
-    return dc_json_is_deleting(workload) ||
-           dc_json_append(dc_stop_get_section(status), "workloads",
-                          json_pack("{sO ss ss sI si}", "kind",
-                                    json_object_get(workload, "kind"), "name",
-                                    dc_name(workload), "uid", dc_uid(workload), "generation",
-                                    (json_int_t)dc_json_int(workload, "metadata.generation"),
-                                    "replicas", 0));
+    if (!dc_json_is_deleting(workload))
+        (void)dc_json_append(
+            dc_stop_get_section(status), "workloads",
+            json_pack("{sO ss ss sI si}", "kind", json_object_get(workload, "kind"), "name",
+                      dc_name(workload), "uid", dc_uid(workload), "generation",
+                      (json_int_t)dc_json_int(workload, "metadata.generation"), "replicas", 0));
 }
 
 static bool has_any_claim(const json_t *status, const json_t *names)
@@ -116,15 +113,15 @@ static bool has_any_claim(const json_t *status, const json_t *names)
  * A running StatefulSet does not use the PVCs of replicas that were scaled away. A stopped one
  * may come back with any of them.
  */
-static bool add_if_user(json_t *status, const json_t *workload, const json_t *claims)
+static void add_if_user(json_t *status, const json_t *workload, const json_t *claims)
 {
     dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    return source &&
-           dc_workload_find_volumes(source, workload,
-                                    dc_workload_is_running(workload) ? NULL : claims, &used) &&
-           (!has_any_claim(status, used.claims) || dc_stop_add_workload(status, workload));
+    (void)dc_workload_find_volumes(source, workload,
+                                   dc_workload_is_running(workload) ? NULL : claims, &used);
+    if (has_any_claim(status, used.claims))
+        dc_stop_add_workload(status, workload);
 }
 
 static bool uses_any_claim(const json_t *status, const json_t *pod)
@@ -149,50 +146,50 @@ static const json_t *find_candidate(const json_t *candidates, const json_t *pod)
     return NULL;
 }
 
-static bool add_foreign_owner(json_t *status, const json_t *owner)
+static void add_foreign_owner(json_t *status, const json_t *owner)
 {
     const char *version = dc_json_text_or_empty(owner, "apiVersion");
     json_t *kind = json_sprintf("%s.%.*s", dc_json_text_or_empty(owner, "kind"),
                                 (int)strcspn(version, "/"), version);
 
-    return dc_json_append(dc_stop_get_section(status), "workloads",
-                          json_pack("{so ss ss si}", "kind", kind, "name",
-                                    dc_json_text_or_empty(owner, "name"), "uid",
-                                    dc_json_text_or_empty(owner, "uid"), "replicas", 0));
+    (void)dc_json_append(dc_stop_get_section(status), "workloads",
+                         json_pack("{so ss ss si}", "kind", kind, "name",
+                                   dc_json_text_or_empty(owner, "name"), "uid",
+                                   dc_json_text_or_empty(owner, "uid"), "replicas", 0));
 }
 
 /* A pod of an earlier revision may use a PVC that its workload's template does not. */
-static bool add_owner_of(json_t *status, const json_t *candidates, const json_t *pod)
+static void add_owner_of(json_t *status, const json_t *candidates, const json_t *pod)
 {
     const json_t *owner = dc_workload_find_replacing_controller(pod);
 
     if (!owner || !uses_any_claim(status, pod))
-        return true;
+        return;
     const json_t *workload = find_candidate(candidates, pod);
 
     if (dc_json_find(json_object_get(dc_stop_get_section(status), "workloads"), "uid",
                      workload ? dc_uid(workload) : dc_json_text_or_empty(owner, "uid")))
-        return true;
-    return workload ? dc_stop_add_workload(status, workload) : add_foreign_owner(status, owner);
+        return;
+    if (workload)
+        dc_stop_add_workload(status, workload);
+    else
+        add_foreign_owner(status, owner);
 }
 
-bool dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
+void dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
                        const json_t *pods)
 {
     const json_t *each;
     size_t i;
 
     json_array_foreach (candidates, i, each)
-        if (!add_if_user(status, each, claims))
-            return false;
+        add_if_user(status, each, claims);
     json_array_foreach (pods, i, each)
-        if (!add_owner_of(status, candidates, each))
-            return false;
-    return true;
+        add_owner_of(status, candidates, each);
 }
 
 /* Its scale is unknown, so it counts as wanting all pods that it had. */
-bool dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads)
+void dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads)
 {
     dc_stop_foreach_record (status, record) {
         if (!dc_stop_is_foreign(record))
@@ -200,28 +197,25 @@ bool dc_stop_add_foreign_workloads(const json_t *status, json_t *workloads)
         json_t *metadata = json_pack("{sO sO}", "name", json_object_get(record, "name"), "uid",
                                      json_object_get(record, "uid"));
 
-        if (json_array_append_new(
-                workloads, json_pack("{sO so s{si}}", "kind", json_object_get(record, "kind"),
-                                     "metadata", metadata, "spec", "replicas", INT32_MAX)) != 0)
-            return false;
+        (void)json_array_append_new(
+            workloads, json_pack("{sO so s{si}}", "kind", json_object_get(record, "kind"),
+                                 "metadata", metadata, "spec", "replicas", INT32_MAX));
     }
-    return true;
 }
 
 /* --- Nodes --- */
 
-static bool add_node(json_t *status, const char *node)
+static void add_node(json_t *status, const char *node)
 {
     json_t *copy = json_object_get(status, "copy");
 
-    if (copy)
-        return dc_json_find(json_object_get(copy, "nodes"), "name", node) ||
-               dc_json_append(copy, "nodes", json_pack("{ss}", "name", node));
-    return dc_json_strings_contain(json_object_get(status, "sourceNodes"), node) ||
-           dc_json_append(status, "sourceNodes", json_string(node));
+    if (copy && !dc_json_find(json_object_get(copy, "nodes"), "name", node))
+        (void)dc_json_append(copy, "nodes", json_pack("{ss}", "name", node));
+    if (!copy && !dc_json_strings_contain(json_object_get(status, "sourceNodes"), node))
+        (void)dc_json_append(status, "sourceNodes", json_string(node));
 }
 
-bool dc_stop_add_nodes(json_t *status, const json_t *pods)
+void dc_stop_add_nodes(json_t *status, const json_t *pods)
 {
     const json_t *pod;
     size_t i;
@@ -229,10 +223,9 @@ bool dc_stop_add_nodes(json_t *status, const json_t *pods)
     json_array_foreach (pods, i, pod) {
         const char *node = dc_json_str(pod, "spec.nodeName");
 
-        if (node && uses_any_claim(status, pod) && !add_node(status, node))
-            return false;
+        if (node && uses_any_claim(status, pod))
+            add_node(status, node);
     }
-    return true;
 }
 
 const char *dc_stop_get_node(const json_t *status, size_t i)

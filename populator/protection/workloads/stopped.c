@@ -19,23 +19,21 @@ const json_t *dc_list_stopping_operations(struct dc_view *v, enum dc_kube_kind k
                         "stopped");
 }
 
-static bool add_records(const json_t *operations, json_t *records)
+static void add_records(const json_t *operations, json_t *records)
 {
     const json_t *operation;
     size_t i;
 
     json_array_foreach (operations, i, operation)
         dc_stop_foreach_record (json_object_get(operation, "status"), record)
-            if (json_object_set(records,
-                                dc_json_text_or_empty(
-                                    record, dc_stop_is_target(record) ? "targetUID" : "uid"),
-                                record) != 0)
-                return false;
-    return true;
+            (void)json_object_set(
+                records,
+                dc_json_text_or_empty(record, dc_stop_is_target(record) ? "targetUID" : "uid"),
+                record);
 }
 
-bool dc_add_stop_records(struct dc_view *v, json_t *records)
+void dc_add_stop_records(struct dc_view *v, json_t *records)
 {
-    return add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE), records) &&
-           add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT), records);
+    add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE), records);
+    add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT), records);
 }

@@ -11,6 +11,6 @@ const json_t *dc_list_stopping_operations(struct dc_view *v, enum dc_kube_kind k
 
 /*
  * Adds the record (see run_state.h) of each stopped workload to the object `records`, under the
- * workload's UID. Returns false if out of memory.
+ * workload's UID.
  */
-bool dc_add_stop_records(struct dc_view *v, json_t *records);
+void dc_add_stop_records(struct dc_view *v, json_t *records);

@@ -28,17 +28,18 @@ int64_t dc_turn_get_time(const json_t *operation)
                      "lastTransitionTime");
 }
 
-bool dc_turn_set_queued(json_t *status, bool is_queued, int64_t wall_ms)
+void dc_turn_set_queued(json_t *status, bool is_queued, int64_t wall_ms)
 {
     char now[DC_RFC3339_SIZE];
 
     /* Whole seconds would let a newcomer overtake an operation that is taking its turn. */
     dc_clock_rfc3339(wall_ms, true, now);
     if (is_queued)
-        return dc_condition_put(status, QUEUED, "True", "NodeBusy",
-                                "other volumes are being copied on the same node", now);
-    return !find_condition(status) || dc_condition_put(status, QUEUED, "False", "LeftQueue",
-                                                       "the operation has left the queue", now);
+        (void)dc_condition_put(status, QUEUED, "True", "NodeBusy",
+                               "other volumes are being copied on the same node", now);
+    else if (find_condition(status))
+        (void)dc_condition_put(status, QUEUED, "False", "LeftQueue",
+                               "the operation has left the queue", now);
 }
 
 /* Of the restores, only moves record nodes. */

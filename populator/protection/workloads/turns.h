@@ -17,5 +17,5 @@ bool dc_turn_must_wait(struct dc_view *v, const json_t *operation);
 bool dc_turn_is_queued(const json_t *operation);
 /* Returns the Unix time at which the operation last joined or left the queue, or 0. */
 int64_t dc_turn_get_time(const json_t *operation);
-/* Joins or leaves the queue. Returns false if out of memory. */
-bool dc_turn_set_queued(json_t *status, bool is_queued, int64_t wall_ms);
+/* Joins or leaves the queue. */
+void dc_turn_set_queued(json_t *status, bool is_queued, int64_t wall_ms);

@@ -11,8 +11,6 @@
 #include "runtime/storage/storage_class.h"
 #include "workloads/run_state.h"
 
-#define NOT_AS_IT_WAS "WouldChange"
-
 /* A VMI has the same final phases as a pod. */
 bool dc_vm_instance_is_active(const json_t *instance)
 {
@@ -93,35 +91,34 @@ void dc_vm_remove_data_volume_template(json_t *vm, const char *name)
         (void)json_object_del(spec, "dataVolumeTemplates"); /* May be absent. */
 }
 
-static bool revert_volume(json_t *vm, const json_t *migration)
+static void revert_volume(json_t *vm, const json_t *migration)
 {
     json_t *volume = find_volume(vm, dc_json_text_or_empty(migration, "volumeName"));
     const char *source = dc_json_str(migration, "sourcePVCInfo.claimName");
     const char *destination = dc_workload_get_claim_name(volume);
 
     if (!source || !destination || strcmp(source, destination) == 0)
-        return true;
+        return;
     const bool is_hotplugged = dc_json_bool(volume, "dataVolume.hotpluggable") ||
                                dc_json_bool(volume, "persistentVolumeClaim.hotpluggable");
 
     dc_vm_remove_data_volume_template(vm, destination);
     (void)json_object_del(volume, "dataVolume"); /* May be absent. */
-    return dc_json_put(volume, "persistentVolumeClaim",
-                       json_pack("{ss sO*}", "claimName", source, "hotpluggable",
-                                 is_hotplugged ? json_true() : NULL));
+    (void)dc_json_put(volume, "persistentVolumeClaim",
+                      json_pack("{ss sO*}", "claimName", source, "hotpluggable",
+                                is_hotplugged ? json_true() : NULL));
 }
 
 json_t *dc_vm_revert_migration(const json_t *vm)
 {
-    dc_autojson json_t *copy = json_deep_copy(vm);
+    json_t *copy = json_deep_copy(vm);
     const json_t *migration;
     size_t i;
 
     json_array_foreach (list_migrated_volumes(vm), i, migration)
-        if (!revert_volume(copy, migration))
-            return NULL;
+        revert_volume(copy, migration);
     (void)json_object_del(json_object_get(copy, "spec"), "updateVolumesStrategy");
-    return dc_steal(copy);
+    return copy;
 }
 
 /* --- Snapshots and moves --- */
@@ -160,24 +157,22 @@ static const char *get_undeclared_pvc(const json_t *vm, const json_t *volume)
                : NULL;
 }
 
-bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
+void dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
                                     struct dc_workload_volumes *found)
 {
     const json_t *volume;
     size_t i;
 
     if (!dc_vm_instance_is_active(instance))
-        return true;
+        return;
     json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
         const char *claim = get_undeclared_pvc(vm, volume);
 
-        if (claim && !dc_json_strings_contain(found->claims, claim) &&
-            !dc_workload_exclude_volume(found, claim, "NotInDefinition",
-                                        "the running VM uses the PVC, but its spec does not "
-                                        "reference it. Add the disk to the spec, or unplug it"))
-            return false;
+        if (claim && !dc_json_strings_contain(found->claims, claim))
+            dc_workload_exclude_volume(found, claim, "NotInDefinition",
+                                       "the running VM uses the PVC, but its spec does not "
+                                       "reference it. Add the disk to the spec, or unplug it");
     }
-    return true;
 }
 
 static void check_disks(const json_t *vm, const json_t *instance, struct dc_stop_verdict *ret)
@@ -189,7 +184,7 @@ static void check_disks(const json_t *vm, const json_t *instance, struct dc_stop
         const char *claim = get_undeclared_pvc(vm, volume);
 
         if (claim)
-            dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+            dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                            "VirtualMachine %s runs with PVC %s, but would come back without "
                            "it. Add the disk to the VM's spec, or unplug it first",
                            dc_name(vm), claim);
@@ -199,17 +194,17 @@ static void check_disks(const json_t *vm, const json_t *instance, struct dc_stop
 static void check_guest(const json_t *vm, const json_t *instance, struct dc_stop_verdict *ret)
 {
     if (dc_json_has_condition(instance, "Paused"))
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "VirtualMachine %s is paused, and a stop would discard its memory. "
                        "Unpause it first: virtctl unpause vm %s -n %s",
                        dc_name(vm), dc_name(vm), dc_namespace(vm));
     else if (dc_json_has_condition(vm, "RestartRequired"))
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "VirtualMachine %s has a pending change (RestartRequired), which a "
                        "stop would apply. Restart it first: virtctl restart %s -n %s",
                        dc_name(vm), dc_name(vm), dc_namespace(vm));
     else if (dc_json_text_is(vm, "spec.template.spec.startStrategy", "Paused"))
-        dc_stop_report(ret, DC_STOP_REFUSE, NOT_AS_IT_WAS,
+        dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "VirtualMachine %s has startStrategy: Paused, so it would come back "
                        "paused. Stop the VM first",
                        dc_name(vm));

@@ -16,9 +16,9 @@ void dc_check_vm_state(const json_t *vm, const json_t *instance, struct dc_stop_
 
 /*
  * Adds the PVCs that only the running VMI uses to found->excluded, so that a snapshot counts as
- * partial. Returns false if out of memory.
+ * partial.
  */
-bool dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
+void dc_vm_exclude_undeclared_disks(const json_t *vm, const json_t *instance,
                                     struct dc_workload_volumes *found);
 
 /* Whether the VMI exists and has not finished. */
@@ -39,8 +39,5 @@ void dc_vm_remove_data_volume_template(json_t *vm, const char *name);
 /* Whether KubeVirt refuses to start the VM, because a volume migration was interrupted. */
 bool dc_vm_needs_recovery(const json_t *vm);
 
-/*
- * Returns a copy of such a VM that references the migration's source PVCs again, or NULL if out
- * of memory.
- */
+/* Returns a copy of such a VM that references the migration's source PVCs again. */
 json_t *dc_vm_revert_migration(const json_t *vm);

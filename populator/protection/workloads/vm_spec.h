@@ -10,7 +10,8 @@
 /*
  * Gives `vm` the firmware UUID with which the VM `from` boots, under which libvirt stores the
  * TPM state. The two may be the same manifest: KubeVirt derives a missing UUID from the name,
- * but gives a new VM a random one. Returns false if out of memory.
+ * but gives a new VM a random one. Returns false if SHA-1 is not available, or if the manifest
+ * is malformed.
  */
 bool dc_vm_copy_uuid(json_t *vm, const json_t *from);
 /* Like dc_vm_copy_uuid(), but leaves an existing VM alone if it boots with that UUID anyway. */
@@ -29,5 +30,5 @@ enum dc_vm_pin {
 };
 enum dc_vm_pin dc_vm_judge_pin(const json_t *vm, const char *matcher, const char *revision,
                                const json_t *labels);
-/* Builds a merge patch that removes the reference. Returns NULL if out of memory. */
+/* Builds a merge patch that removes the reference. */
 json_t *dc_vm_build_unpin_patch(const json_t *vm, const char *matcher);

@@ -12,6 +12,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
@@ -97,24 +99,18 @@ bool dc_workload_selector_text(const json_t *selector, struct dc_buf *ret)
  * Adds a unique PVC name. The list stops at one over the limit, which is enough to refuse the
  * snapshot.
  */
-static bool add_claim(struct dc_workload_volumes *v, const char *name)
+static void add_claim(struct dc_workload_volumes *v, const char *name)
 {
-    const json_t *known;
-    size_t i;
-
-    if (json_array_size(v->claims) > DC_WORKLOAD_VOLUMES)
-        return true;
-    json_array_foreach (v->claims, i, known)
-        if (strcmp(json_string_value(known), name) == 0)
-            return true;
-    return json_array_append_new(v->claims, json_string(name)) == 0;
+    if (json_array_size(v->claims) <= DC_WORKLOAD_VOLUMES &&
+        !dc_json_strings_contain(v->claims, name))
+        (void)json_array_append_new(v->claims, json_string(name));
 }
 
-bool dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
+void dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
                                 const char *reason, const char *message)
 {
-    return json_array_append_new(v->excluded, json_pack("{ss ss ss}", "name", name, "reason",
-                                                        reason, "message", message)) == 0;
+    (void)json_array_append_new(v->excluded, json_pack("{ss ss ss}", "name", name, "reason",
+                                                       reason, "message", message));
 }
 
 /* Returns true if this type of pod or VM volume has no persistent data of its own. */
@@ -180,35 +176,32 @@ static const char *get_pod_claim_name(const json_t *volume, const char *pod,
     return buffer;
 }
 
-static bool add_volume(struct dc_workload_volumes *v, const json_t *volume, const char *pod)
+static void add_volume(struct dc_workload_volumes *v, const json_t *volume, const char *pod)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
     char text[VOLUME_TEXT_SIZE];
     const char *claim = get_pod_claim_name(volume, pod, text);
 
-    if (claim)
-        return add_claim(v, claim);
-    if (json_object_get(volume, "ephemeral"))
-        return dc_workload_exclude_volume(
-            v, name, "EphemeralVolume",
-            "it is an ephemeral volume, which is deleted with its pod");
-    if (is_without_data(volume))
-        return true;
-    (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
-                   get_volume_type(volume));
-    return dc_workload_exclude_volume(v, name, "NotAClaim", text);
+    if (claim) {
+        add_claim(v, claim);
+    } else if (json_object_get(volume, "ephemeral")) {
+        dc_workload_exclude_volume(v, name, "EphemeralVolume",
+                                   "it is an ephemeral volume, which is deleted with its pod");
+    } else if (!is_without_data(volume)) {
+        (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
+                       get_volume_type(volume));
+        dc_workload_exclude_volume(v, name, "NotAClaim", text);
+    }
 }
 
-static bool add_pod_volumes(struct dc_workload_volumes *v, const json_t *volumes,
+static void add_pod_volumes(struct dc_workload_volumes *v, const json_t *volumes,
                             const char *pod)
 {
     const json_t *volume;
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (!add_volume(v, volume, pod))
-            return false;
-    return true;
+        add_volume(v, volume, pod);
 }
 
 /*
@@ -226,44 +219,40 @@ static bool is_statefulset_pvc(const char *name, const char *template, const cha
            name[len + strspn(name + len, "0123456789")] == '\0';
 }
 
-static bool add_template_claims(struct dc_workload_volumes *v, const json_t *set,
+static void add_template_claims(struct dc_workload_volumes *v, const json_t *set,
                                 const char *template, const json_t *claims)
 {
     const char *name = dc_name(set);
     int64_t first = dc_json_int(set, "spec.ordinals.start");
     int64_t replicas = dc_json_int(set, "spec.replicas");
     const json_t *claim;
-    char text[768];
     size_t i;
 
     for (int64_t n = first; n < first + replicas && n - first <= DC_WORKLOAD_VOLUMES; n++) {
-        (void)snprintf(text, sizeof text, "%s-%s-%lld", template, name, (long long)n);
-        if (!add_claim(v, text))
-            return false;
+        dc_autofree char *text = dc_xasprintf("%s-%s-%lld", template, name, (long long)n);
+
+        add_claim(v, text);
     }
     json_array_foreach (claims, i, claim)
-        if (is_statefulset_pvc(dc_name(claim), template, name) && !add_claim(v, dc_name(claim)))
-            return false;
-    return true;
+        if (is_statefulset_pvc(dc_name(claim), template, name))
+            add_claim(v, dc_name(claim));
 }
 
-static bool add_set_claims(struct dc_workload_volumes *v, const json_t *set,
+static void add_set_claims(struct dc_workload_volumes *v, const json_t *set,
                            const json_t *claims)
 {
     const json_t *template;
     size_t i;
 
     json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template)
-        if (!add_template_claims(v, set, dc_name(template), claims))
-            return false;
-    return true;
+        add_template_claims(v, set, dc_name(template), claims);
 }
 
 /*
  * Adds the PVCs in which KubeVirt stores the VM's TPM and UEFI state
  * (pkg/storage/backend-storage).
  */
-static bool add_vm_state_pvcs(struct dc_workload_volumes *v, const json_t *vm,
+static void add_vm_state_pvcs(struct dc_workload_volumes *v, const json_t *vm,
                               const json_t *claims)
 {
     const char *name = dc_name(vm), *legacy = NULL;
@@ -276,11 +265,11 @@ static bool add_vm_state_pvcs(struct dc_workload_volumes *v, const json_t *vm,
             legacy = dc_name(claim);
         if (!dc_is_vm_state_pvc(claim, name))
             continue;
-        if (!add_claim(v, dc_name(claim)))
-            return false;
+        add_claim(v, dc_name(claim));
         is_found = true;
     }
-    return is_found || !legacy || add_claim(v, legacy);
+    if (!is_found && legacy)
+        add_claim(v, legacy);
 }
 
 /*
@@ -295,58 +284,53 @@ static bool is_temporary(const json_t *claim)
            (manager && strcmp(manager, DC_CONTROLLER) == 0);
 }
 
-static bool add_all_pvcs(struct dc_workload_volumes *v, const json_t *claims)
+static void add_all_pvcs(struct dc_workload_volumes *v, const json_t *claims)
 {
     const json_t *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim)
-        if (!is_temporary(claim) && !add_claim(v, dc_name(claim)))
-            return false;
-    return true;
+        if (!is_temporary(claim))
+            add_claim(v, dc_name(claim));
 }
 
-static bool add_named_pvcs(struct dc_workload_volumes *v, const json_t *names)
+static void add_named_pvcs(struct dc_workload_volumes *v, const json_t *names)
 {
     const json_t *name;
     size_t i;
 
     json_array_foreach (names, i, name)
-        if (!add_claim(v, json_string_value(name)))
-            return false;
-    return true;
+        add_claim(v, json_string_value(name));
 }
 
-static bool add_volumes(struct dc_workload_volumes *v, const json_t *source,
+static void add_volumes(struct dc_workload_volumes *v, const json_t *source,
                         const json_t *workload, const json_t *claims)
 {
     enum dc_kube_kind kind;
 
-    if (!add_named_pvcs(v, json_object_get(source, "names")))
-        return false;
+    add_named_pvcs(v, json_object_get(source, "names"));
     if (json_object_get(source, "names") && !workload)
-        return true;
-    if (json_object_get(source, "selector") || !dc_workload_parse_source_kind(source, &kind))
-        return add_all_pvcs(v, claims);
-    if (kind == DC_KUBE_PVC)
-        return add_claim(v, dc_json_text_or_empty(source, "name"));
-    if (kind == DC_KUBE_POD)
-        return add_pod_volumes(v, dc_json_at(workload, "spec.volumes"), dc_name(workload));
-    return (kind != DC_KUBE_STATEFULSET || add_set_claims(v, workload, claims)) &&
-           (kind != DC_KUBE_VIRTUALMACHINE || add_vm_state_pvcs(v, workload, claims)) &&
-           add_pod_volumes(v, dc_json_at(workload, "spec.template.spec.volumes"), NULL);
+        return;
+    if (json_object_get(source, "selector") || !dc_workload_parse_source_kind(source, &kind)) {
+        add_all_pvcs(v, claims);
+    } else if (kind == DC_KUBE_PVC) {
+        add_claim(v, dc_json_text_or_empty(source, "name"));
+    } else if (kind == DC_KUBE_POD) {
+        add_pod_volumes(v, dc_json_at(workload, "spec.volumes"), dc_name(workload));
+    } else {
+        if (kind == DC_KUBE_STATEFULSET)
+            add_set_claims(v, workload, claims);
+        if (kind == DC_KUBE_VIRTUALMACHINE)
+            add_vm_state_pvcs(v, workload, claims);
+        add_pod_volumes(v, dc_json_at(workload, "spec.template.spec.volumes"), NULL);
+    }
 }
 
 bool dc_workload_find_volumes(const json_t *source, const json_t *workload,
                               const json_t *claims, struct dc_workload_volumes *ret)
 {
-    struct dc_workload_volumes v = {json_array(), json_array()};
-
-    if (!v.claims || !v.excluded || !add_volumes(&v, source, workload, claims)) {
-        dc_workload_volumes_done(&v);
-        return false;
-    }
-    *ret = v;
+    *ret = (struct dc_workload_volumes){json_array(), json_array()};
+    add_volumes(ret, source, workload, claims);
     return true;
 }
 
@@ -458,7 +442,7 @@ static json_t *find_reference(const json_t *references, const char *kind, const 
     return NULL;
 }
 
-static bool add_reference(json_t *references, const char *kind, const char *name, bool optional)
+static void add_reference(json_t *references, const char *kind, const char *name, bool optional)
 {
     json_t *known = name ? find_reference(references, kind, name) : NULL;
 
@@ -466,14 +450,14 @@ static bool add_reference(json_t *references, const char *kind, const char *name
         (void)json_object_del(known, "optional"); /* May be absent. */
     if (!name || known || strcmp(name, ROOT_CA) == 0 ||
         json_array_size(references) >= DC_WORKLOAD_REFERENCES)
-        return true;
-    return json_array_append_new(references,
-                                 json_pack("{ss ss so*}", "kind", kind, "name", name,
-                                           "optional", optional ? json_true() : NULL)) == 0;
+        return;
+    (void)json_array_append_new(references,
+                                json_pack("{ss ss so*}", "kind", kind, "name", name, "optional",
+                                          optional ? json_true() : NULL));
 }
 
 /* Adds the references in one field. Optional ones are included only if `all` is set. */
-static bool add_field_references(json_t *references, bool all, const char *member,
+static void add_field_references(json_t *references, bool all, const char *member,
                                  const json_t *value)
 {
     const bool optional = dc_json_bool(value, "optional");
@@ -484,18 +468,15 @@ static bool add_field_references(json_t *references, bool all, const char *membe
 
         if (strcmp(members[i].member, member) != 0 || (optional && !all))
             continue;
-        if (!add_reference(references, members[i].kind, dc_json_str(value, members[i].name),
-                           optional))
-            return false;
+        add_reference(references, members[i].kind, dc_json_str(value, members[i].name),
+                      optional);
         json_array_foreach (value, j, each)
-            if (!add_reference(references, members[i].kind, dc_json_str(each, members[i].name),
-                               false))
-                return false;
+            add_reference(references, members[i].kind, dc_json_str(each, members[i].name),
+                          false);
     }
-    return true;
 }
 
-static bool add_references_of_fields(json_t *references, bool all, const json_t *value,
+static void add_references_of_fields(json_t *references, bool all, const json_t *value,
                                      int depth)
 {
     const char *key;
@@ -503,15 +484,13 @@ static bool add_references_of_fields(json_t *references, bool all, const json_t 
     size_t i;
 
     if (depth > DEPTH_MAX)
-        return true;
+        return;
     json_array_foreach (value, i, each)
-        if (!add_references_of_fields(references, all, each, depth + 1))
-            return false;
-    json_object_foreach ((json_t *)(uintptr_t)value, key, each)
-        if (!add_field_references(references, all, key, each) ||
-            !add_references_of_fields(references, all, each, depth + 1))
-            return false;
-    return true;
+        add_references_of_fields(references, all, each, depth + 1);
+    json_object_foreach ((json_t *)(uintptr_t)value, key, each) {
+        add_field_references(references, all, key, each);
+        add_references_of_fields(references, all, each, depth + 1);
+    }
 }
 
 static json_t *find_references(const json_t *workload, bool all)
@@ -519,15 +498,13 @@ static json_t *find_references(const json_t *workload, bool all)
     const json_t *template = dc_json_at(workload, "spec.template.spec");
     const json_t *pod = template ? template : json_object_get(workload, "spec");
     const char *account = dc_json_str(pod, "serviceAccountName");
-    dc_autojson json_t *references = json_array();
+    json_t *references = json_array();
 
     /* Every namespace has the ServiceAccount "default". */
-    if (account && strcmp(account, "default") != 0 &&
-        !add_reference(references, "ServiceAccount", account, false))
-        return NULL;
-    return references && add_references_of_fields(references, all, pod, 0)
-               ? dc_steal(references)
-               : NULL;
+    if (account && strcmp(account, "default") != 0)
+        add_reference(references, "ServiceAccount", account, false);
+    add_references_of_fields(references, all, pod, 0);
+    return references;
 }
 
 json_t *dc_workload_find_references(const json_t *workload)
@@ -540,10 +517,10 @@ json_t *dc_workload_find_all_references(const json_t *workload)
     return find_references(workload, true);
 }
 
-bool dc_workload_add_pull_secrets(json_t *references, const json_t *account)
+void dc_workload_add_pull_secrets(json_t *references, const json_t *account)
 {
-    return add_field_references(references, true, "imagePullSecrets",
-                                json_object_get(account, "imagePullSecrets"));
+    add_field_references(references, true, "imagePullSecrets",
+                         json_object_get(account, "imagePullSecrets"));
 }
 
 /* --- Instance type and preference --- */
@@ -584,16 +561,16 @@ static bool is_kubevirt_revision(const json_t *revision)
            0;
 }
 
-static bool add_revision(json_t *status, const char *matcher, const json_t *revision)
+static void add_revision(json_t *status, const char *matcher, const json_t *revision)
 {
-    return dc_json_append(status, "revisions",
-                          json_pack("{ss sO sO* sO}", "of", matcher, "name",
-                                    dc_json_at(revision, "metadata.name"), "labels",
-                                    dc_json_at(revision, "metadata.labels"), "data",
-                                    json_object_get(revision, "data")));
+    (void)dc_json_append(status, "revisions",
+                         json_pack("{ss sO sO* sO}", "of", matcher, "name",
+                                   dc_json_at(revision, "metadata.name"), "labels",
+                                   dc_json_at(revision, "metadata.labels"), "data",
+                                   json_object_get(revision, "data")));
 }
 
-bool dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *found)
+void dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *found)
 {
     const char *missing = NULL;
 
@@ -606,15 +583,15 @@ bool dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *f
             continue;
         if (!is_kubevirt_revision(revision))
             missing = missing ? "instancetype and the preference" : matcher;
-        else if (!add_revision(status, matcher, revision))
-            return false;
+        else
+            add_revision(status, matcher, revision);
     }
-    return !missing ||
-           dc_json_append(
-               status, "sourceIndications",
-               json_pack(
-                   "{ss so}", "indication", "InstanceTypeNotIncluded", "message",
-                   json_sprintf("KubeVirt has no ControllerRevision with the %s of the VM: a "
-                                "restored VM uses whichever object has that name at the time",
-                                missing)));
+    if (missing)
+        (void)dc_json_append(
+            status, "sourceIndications",
+            json_pack(
+                "{ss so}", "indication", "InstanceTypeNotIncluded", "message",
+                json_sprintf("KubeVirt has no ControllerRevision with the %s of the VM: a "
+                             "restored VM uses whichever object has that name at the time",
+                             missing)));
 }

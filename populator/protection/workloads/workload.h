@@ -34,7 +34,7 @@ bool dc_is_generation_observed(const json_t *object);
 #define DC_WORKLOAD_SELECTOR_SIZE 65536 /* Larger than any selector that the CRD allows. */
 /*
  * Formats a LabelSelector as a query string, such as "app=db,tier in (a,b)". An empty string
- * selects everything. Returns false if out of memory.
+ * selects everything. Returns false if `ret` is too small.
  */
 bool dc_workload_selector_text(const json_t *selector, struct dc_buf *ret);
 
@@ -47,12 +47,10 @@ struct dc_workload_volumes {
 /*
  * Lists the volumes of a WorkloadSnapshot's spec.source. `workload` is the object that it
  * references, or NULL for a selector. `claims` has the namespace's PVCs, or the selected ones.
- * Returns false if out of memory, with nothing to free.
  */
 bool dc_workload_find_volumes(const json_t *source, const json_t *workload,
                               const json_t *claims, struct dc_workload_volumes *ret);
-/* Returns false if out of memory. */
-bool dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
+void dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
                                 const char *reason, const char *message);
 void dc_workload_volumes_done(struct dc_workload_volumes *v);
 
@@ -77,9 +75,8 @@ bool dc_workload_is_launcher_pod(const json_t *pod, const json_t *vm);
 const json_t *dc_workload_resolve_hotplug_pod(const json_t *pod, const json_t *pods);
 
 /*
- * Returns a new array of the pods without the VM's launcher pods and hotplug pods, since a
- * VM is not frozen through pod hooks. Keeps all pods if `vm` is NULL. Returns NULL if out
- * of memory.
+ * Returns a new array of the pods without the VM's launcher pods and hotplug pods, since a VM
+ * is not frozen through pod hooks. Keeps all pods if `vm` is NULL.
  */
 json_t *dc_workload_exclude_vm_pods(const json_t *pods, const json_t *vm);
 
@@ -123,16 +120,16 @@ const char *dc_workload_find_container_problem(const json_t *container);
 
 /*
  * Lists the non-optional Secrets, ConfigMaps and ServiceAccounts that a workload references, as
- * at most DC_WORKLOAD_REFERENCES unique {"kind", "name"} objects. Returns NULL if out of
- * memory. Contents are omitted, because anyone who can read the snapshot would see them.
+ * at most DC_WORKLOAD_REFERENCES unique {"kind", "name"} objects. Contents are omitted, because
+ * anyone who can read the snapshot would see them.
  */
 json_t *dc_workload_find_references(const json_t *workload);
 /*
  * Like dc_workload_find_references(), but includes optional references, with "optional": true.
  */
 json_t *dc_workload_find_all_references(const json_t *workload);
-/* Adds a ServiceAccount's imagePullSecrets to `references`. Returns false if out of memory. */
-bool dc_workload_add_pull_secrets(json_t *references, const json_t *account);
+/* Adds a ServiceAccount's imagePullSecrets to `references`. */
+void dc_workload_add_pull_secrets(json_t *references, const json_t *account);
 
 /* --- A VM's instance type and preference --- */
 
@@ -154,6 +151,6 @@ const char *dc_workload_revision_name(const json_t *vm, const char *matcher);
 
 /*
  * Records the VM's ControllerRevisions in status.revisions, and adds an indication if one is
- * missing. `found` maps names to ControllerRevisions. Returns false if out of memory.
+ * missing. `found` maps names to ControllerRevisions.
  */
-bool dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *found);
+void dc_workload_add_revisions(json_t *status, const json_t *vm, const json_t *found);

@@ -63,7 +63,7 @@ static inline struct dc_stop make_stop(struct scene *s)
     json_t *workloads =
         json_pack("[O*O*]", has_target ? NULL : scene_get(s, "db"), scene_get(s, "web"));
 
-    assert_true(dc_stop_add_foreign_workloads(json_object_get(operation, "status"), workloads));
+    dc_stop_add_foreign_workloads(json_object_get(operation, "status"), workloads);
     s->view->wall_ms = dc_json_int(s->objects, "now") * 1000;
     return (struct dc_stop){.operation = operation,
                             .target = has_target ? scene_get(s, "db") : NULL,

@@ -31,8 +31,7 @@ static void check_stop(struct scene *s)
         dc_view_hold(s->view, json_pack("{sO?}", "data", json_object_get(s->objects, "new")))};
     struct dc_stop_verdict verdict = {.result = DC_STOP_REFUSE};
 
-    SCENE_CALL(dc_stop_check(s->view, &stop, stop.target ? &swap : NULL, &verdict));
-    s->lacked_memory = s->view->incomplete;
+    dc_stop_check(s->view, &stop, stop.target ? &swap : NULL, &verdict);
     add_verdict(s, &verdict);
 }
 
@@ -187,7 +186,7 @@ SCENE_TEST(the_swap_must_be_possible, BASE RESTORE, check_stop);
 #define TOLERATES "tolerations=[{'operator':'Exists'}] "
 
 static const struct scene_case every_running_pod_must_be_able_to_start[] = {
-    {"its node is cordoned", LOW_MEMORY CORDONED "says='node a is cordoned'", REFUSED},
+    {"its node is cordoned", CORDONED "says='node a is cordoned'", REFUSED},
     {"its volume is reachable elsewhere", CORDONED "old.spec=null", "proceed"},
     {"a later node is cordoned too",
      CORDONED "old.spec=null c.kind=Node c.spec.unschedulable=true", "proceed"},

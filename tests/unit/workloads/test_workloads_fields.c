@@ -18,8 +18,8 @@ static void describe_patch(struct scene *s)
     const json_t *operation, *entry;
     size_t i, k;
 
-    s->lacked_memory = s->out.incomplete;
-    if (s->lacked_memory || s->out.n_requests == 0)
+    assert_false(s->out.incomplete);
+    if (s->out.n_requests == 0)
         return;
     assert_int_equal(s->out.n_requests, 1);
     scene_add(s, true, "%s", dc_kube_resource(s->out.requests[0].ref.kind)->kind);
@@ -38,15 +38,15 @@ static void release_workloads(struct scene *s)
                                  .workloads =
                                      dc_view_hold(s->view, scene_list(s, DC_KUBE_DEPLOYMENT))};
 
-    SCENE_CALL(dc_stop_release_fields(&stop, &s->out));
+    dc_stop_release_fields(&stop, &s->out);
     describe_patch(s);
 }
 
 #define OF_WORKLOAD "Deployment test:/metadata/generation replace:/metadata/managedFields "
 
 static const struct scene_case a_workload_loses_decants_entries[] = {
-    {"Decant has scaled it", LOW_MEMORY, OF_WORKLOAD "helm"},
-    {"Decant has created it", LOW_MEMORY ENTRIES ".0.manager=decant-controller",
+    {"Decant has scaled it", "", OF_WORKLOAD "helm"},
+    {"Decant has created it", ENTRIES ".0.manager=decant-controller",
      OF_WORKLOAD "decant-controller(label)"},
     {"only others manage the spec", ENTRIES ".1.fieldsV1={'f:metadata':{}}", ""},
     {"it was deleted", "db=null", ""},
@@ -56,8 +56,8 @@ SCENE_TEST(a_workload_loses_decants_entries, BASE, release_workloads);
 
 static void release_pvc(struct scene *s)
 {
-    SCENE_CALL(dc_release_fields(&s->out, DC_KUBE_PVC, scene_get(s, "db"),
-                                 json_object_get(s->objects, "previous")));
+    dc_release_fields(&s->out, DC_KUBE_PVC, scene_get(s, "db"),
+                      json_object_get(s->objects, "previous"));
     describe_patch(s);
 }
 
@@ -65,7 +65,7 @@ static void release_pvc(struct scene *s)
     "PersistentVolumeClaim test:/metadata/resourceVersion replace:/metadata/managedFields "
 
 static const struct scene_case a_pvc_gets_its_managers_back[] = {
-    {"they were recorded", LOW_MEMORY "previous=[{'manager':'flux','fieldsV1':{'f:spec':{}}}]",
+    {"they were recorded", "previous=[{'manager':'flux','fieldsV1':{'f:spec':{}}}]",
      OF_PVC "flux helm decant-controller(label)"},
     {"they are unknown", "", OF_PVC "helm decant-controller(label)"},
 };

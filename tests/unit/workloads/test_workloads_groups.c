@@ -26,7 +26,7 @@ static void assign_groups(struct scene *s)
     const json_t *volume;
     size_t i;
 
-    SCENE_CALL(s->lacked_memory = !dc_group_assign(status, stop.workloads, stop.pods));
+    dc_group_assign(status, stop.workloads, stop.pods);
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         scene_add(s, true, json_object_get(volume, "group") ? "%d" : "-",
                   (int)dc_json_int(volume, "group"));
@@ -34,15 +34,15 @@ static void assign_groups(struct scene *s)
 
 static const struct scene_case pvcs_are_grouped_by_their_pods[] = {
     {"nothing uses them", "", "- - - -"},
-    {"the last replica goes first", LOW_MEMORY SET, "1 - 1 -"},
-    {"unused PVCs go before that", LOW_MEMORY SET "db.spec.replicas=1", "1 - 1 -"},
+    {"the last replica goes first", SET, "1 - 1 -"},
+    {"unused PVCs go before that", SET "db.spec.replicas=1", "1 - 1 -"},
     {"the ordinals start later", SET "db.spec.replicas=1 db.spec.ordinals.start=1", "- 1 - 1"},
     {"the StatefulSet is scaled to zero", SET "db.spec.replicas=0", "- - - -"},
     {"it is huge", SET "db.spec.replicas=2000000000", "1 - 1 -"},
     {"the replicas share a PVC", SET "db" MOUNTS("w-db-0"), "- - - -"},
     {"a Deployment without pods",
      "web.kind=Deployment web.spec.replicas=9 web" MOUNTS("v-db-1"), "- 1 - -"},
-    {"an operator's pods", LOW_MEMORY USER("x", "v-db-0", "other") USER("y", "w-db-1", "other"),
+    {"an operator's pods", USER("x", "v-db-0", "other") USER("y", "w-db-1", "other"),
      "2 - - 1"},
     {"a chain of pods",
      USER("x", "w-db-0", "w-db-1") USER("y", "v-db-0", "other") USER("z", "v-db-0", "w-db-0"),
@@ -65,7 +65,7 @@ static void walk_groups(struct scene *s)
     json_t *status = dc_json_at(s->objects, "op.status");
     const json_t *volumes = json_object_get(status, "volumes");
 
-    for (bool has_next = true; has_next; assert_true(dc_group_advance(status))) {
+    for (bool has_next = true; has_next; dc_group_advance(status)) {
         has_next = dc_group_has_next(status);
         scene_add(s, true, "%c%c",
                   letters[dc_group_get_turn(status, json_array_get(volumes, 0))],

@@ -39,10 +39,8 @@ static void reconcile_once(struct scene *s, const struct dc_reconciler *r, void 
         if (round > 0)
             scene_answer_requests(s);
         dc_outcome_done(&s->out);
-        SCENE_CALL(r->reconcile(s->view, scene_get(s, "op"), state, &s->out));
-        s->lacked_memory |= s->out.incomplete || s->view->incomplete;
-        if (s->lacked_memory)
-            return;
+        r->reconcile(s->view, scene_get(s, "op"), state, &s->out);
+        assert_false(s->out.incomplete);
     }
 }
 

@@ -59,9 +59,7 @@ static void take_responses(struct scene *s)
     for (size_t i = 0; i + 1 < s->view->n_answers; i++)
         (void)json_object_del(
             json_array_get(json_object_get(s->view->answers[i].body, "items"), 0), "kind");
-    SCENE_CALL(dc_stop_take_responses(s->view, &stop));
-    s->lacked_memory =
-        s->view->incomplete || (!stop.workloads && dc_json_bool(s->objects, "lowMemory"));
+    dc_stop_take_responses(s->view, &stop);
     add_objects(s, "workloads:", stop.workloads);
     add_objects(s, "related:", stop.related);
     SCENE_FLAG(s, stop, pods);
@@ -76,11 +74,11 @@ static void take_responses(struct scene *s)
     "vmi.metadata.name=db "
 
 static const struct scene_case an_error_is_not_taken_for_an_absent_object[] = {
-    {"all is read", LOW_MEMORY,
+    {"all is read", "",
      "workloads: StatefulSet related: PodDisruptionBudget ControllerRevision pods v1"},
-    {"an operator", LOW_MEMORY OPERATOR,
+    {"an operator", OPERATOR,
      "workloads: Cluster.example.org related: PodDisruptionBudget Pod pods"},
-    {"a VM", LOW_MEMORY VM, "workloads: VirtualMachine+ related: VirtualMachineInstance pods"},
+    {"a VM", VM, "workloads: VirtualMachine+ related: VirtualMachineInstance pods"},
     {"its guest has powered off", VM "vmi.status.phase=Succeeded",
      "workloads: VirtualMachine related: VirtualMachineInstance pods"},
     {"the workload was deleted", STOPPING "db=null",

@@ -196,10 +196,7 @@ static void begin_and_end(struct scene *s)
     const struct dc_stop stop = make_stop(s);
     json_t *status = s->out.status = json_deep_copy(dc_stop_get_status(&stop));
 
-    SCENE_CALL(s->lacked_memory = !dc_stop_begin(
-                   status, &stop, dc_json_text_or_empty(s->objects, "warning"), "then"));
-    if (s->lacked_memory)
-        return;
+    dc_stop_begin(status, &stop, dc_json_text_or_empty(s->objects, "warning"), "then");
     assert_true(dc_json_bool(status, "stopped") && dc_json_text_is(status, "stopTime", "then"));
     assert_null(dc_json_find(json_object_get(status, "conditions"), "type", DC_WORKLOAD_READY));
     for (size_t i = 0; i < 2; i++) {
@@ -210,7 +207,7 @@ static void begin_and_end(struct scene *s)
     }
     scene_add(s, dc_json_at(status, "readyReplicas"), "ready=%d",
               (int)dc_json_int(status, "readyReplicas"));
-    SCENE_CALL(s->lacked_memory = !dc_stop_end(status, "now"));
+    dc_stop_end(status, "now");
     scene_add_status_changes(s, "op", fields);
     add_conditions(s);
 }
@@ -219,26 +216,24 @@ static void begin_and_end(struct scene *s)
 #define FOLLOWED " WorkloadReady=Unknown@now"
 
 static const struct scene_case the_pods_that_were_ready_are_followed[] = {
-    {"one of two is Ready", LOW_MEMORY DELETES "db.spec.replicas=2 warning=w",
+    {"one of two is Ready", DELETES "db.spec.replicas=2 warning=w",
      "ready=1 startWarning=w" FOLLOWED},
-    {"a restored template", LOW_MEMORY DELETES "db.spec.replicas=2 restoresTemplate=true",
+    {"a restored template", DELETES "db.spec.replicas=2 restoresTemplate=true",
      "ready=1 replicas=2 whenScaled=Delete" FOLLOWED},
     {"the previous stop is forgotten",
      "pod=null op.status.replicas=2 op.status.readyReplicas=2 op.status.whenScaled=Delete "
      "op.status.deletesPods=true op.status.conditions=[{'type':'WorkloadReady'}]",
      "replicas=0 whenScaled=null deletesPods=null"},
     {"a budget allows no eviction",
-     LOW_MEMORY MOVE
-     "pdb.kind=PodDisruptionBudget pdb.spec.selector={} pdb.status.desiredHealthy=1",
+     MOVE "pdb.kind=PodDisruptionBudget pdb.spec.selector={} pdb.status.desiredHealthy=1",
      "ready=1 deletesPods=true" FOLLOWED},
     {"later groups will check the revision",
-     LOW_MEMORY TWO_GROUPS POD("x", "data") REPLICA("z", "logs") "pod" REVISION "v1 z" REVISION
-                                                                 "v2",
+     TWO_GROUPS POD("x", "data") REPLICA("z", "logs") "pod" REVISION "v1 z" REVISION "v2",
      "v1 ready=2" FOLLOWED},
     {"there is no later group", "pod" REVISION "v1", "ready=1" FOLLOWED},
     {"none is Ready", "pod.status=null", ""},
     {"the Ready pod is another's", "pod.metadata.ownerReferences=null", ""},
-    {"the user has stopped it", LOW_MEMORY STOPPED DELETES "pod=null", ""},
+    {"the user has stopped it", STOPPED DELETES "pod=null", ""},
     {"a VM that stays off", VM LAUNCHER, ""},
     {"a VM with a hotplug pod",
      VM LAUNCHER
@@ -254,7 +249,7 @@ static void record_changes(struct scene *s)
     const struct dc_stop stop = make_stop(s);
 
     s->out.status = json_deep_copy(dc_stop_get_status(&stop));
-    assert_true(dc_stop_record_changes(s->out.status, &stop));
+    dc_stop_record_changes(s->out.status, &stop);
     scene_add_status_changes(s, "op", fields);
 }
 
@@ -268,8 +263,7 @@ SCENE_TEST(the_first_scale_is_the_one_to_restore, SNAPSHOT RESTORE STOPPING, rec
 static void set_queued(struct scene *s)
 {
     s->out.status = json_deep_copy(dc_json_at(s->objects, "op.status"));
-    SCENE_CALL(s->lacked_memory = !dc_turn_set_queued(
-                   s->out.status, dc_json_bool(s->objects, "queued"), 1500));
+    dc_turn_set_queued(s->out.status, dc_json_bool(s->objects, "queued"), 1500);
     add_conditions(s);
 }
 
@@ -278,9 +272,9 @@ static void set_queued(struct scene *s)
 
 static const struct scene_case the_queue_is_a_condition[] = {
     {"it was never queued", "", ""},
-    {"it joins", LOW_MEMORY "queued=true", "Queued=True@" AT("00:00:01.500000")},
+    {"it joins", "queued=true", "Queued=True@" AT("00:00:01.500000")},
     {"it keeps its place", QUEUED "queued=true", "Queued=True@then"},
-    {"it leaves", LOW_MEMORY QUEUED, "Queued=False@" AT("00:00:01.500000")},
+    {"it leaves", QUEUED, "Queued=False@" AT("00:00:01.500000")},
 };
 
 SCENE_TEST(the_queue_is_a_condition, SNAPSHOT, set_queued);
@@ -293,14 +287,14 @@ static void record_users(struct scene *s)
                        *nodes = scene_list(s, DC_KUBE_NODE);
     dc_autojson json_t *sets = scene_list(s, DC_KUBE_STATEFULSET);
     dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT);
-    dc_autojson json_t *candidates = NULL, *foreign = json_array();
+    dc_autojson json_t *candidates =
+        dc_stop_list_candidates(scene_get(s, "vm"), sets, deployments);
+    dc_autojson json_t *foreign = json_array();
     json_t *status = s->out.status = json_deep_copy(dc_stop_get_status(&stop));
 
-    SCENE_CALL(s->lacked_memory = !(candidates = dc_stop_list_candidates(scene_get(s, "vm"),
-                                                                         sets, deployments)) ||
-                                  !dc_stop_add_users(status, candidates, claims, stop.pods) ||
-                                  !dc_stop_add_nodes(status, stop.pods) ||
-                                  !dc_stop_add_foreign_workloads(status, foreign));
+    dc_stop_add_users(status, candidates, claims, stop.pods);
+    dc_stop_add_nodes(status, stop.pods);
+    dc_stop_add_foreign_workloads(status, foreign);
     dc_stop_foreach_record (status, record) {
         assert_int_equal(dc_json_int(record, "replicas"), 0);
         scene_add(s, true, "%s/%s", dc_json_str(record, "kind"), dc_json_str(record, "name"));
@@ -313,7 +307,7 @@ static void record_users(struct scene *s)
 #define ORDINAL(n)                                     \
     "op.status.volumes.0.claimName=v-db-" n " v-db-" n \
     ".kind=PersistentVolumeClaim db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] "
-#define TWO_PODS LOW_MEMORY POD("y", "data") POD("z", "data") "z.spec.nodeName=null "
+#define TWO_PODS POD("y", "data") POD("z", "data") "z.spec.nodeName=null "
 #define MOUNTS   ".spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
 #define WEB      "web.kind=Deployment web.spec.replicas=1 "
 #define OPERATED(key, claim)                                     \
@@ -324,18 +318,17 @@ static void record_users(struct scene *s)
 #define ON_A " copy.nodes=[{name:a}]"
 
 static const struct scene_case the_users_of_the_pvcs_and_their_nodes_are_recorded[] = {
-    {"a replica's PVC", LOW_MEMORY ORDINAL("0"), "StatefulSet/db"},
+    {"a replica's PVC", ORDINAL("0"), "StatefulSet/db"},
     {"the workload is being deleted", ORDINAL("0") "db" DELETING, ""},
     {"the replica was scaled away", ORDINAL("1"), ""},
     {"it may come back", ORDINAL("1") STOPPED, "StatefulSet/db"},
     {"a Deployment is recorded once",
-     LOW_MEMORY WEB "web" MOUNTS IN_WEB("pod") "pod.spec.restartPolicy=Always",
+     WEB "web" MOUNTS IN_WEB("pod") "pod.spec.restartPolicy=Always", "Deployment/web" ON_A},
+    {"only an earlier revision uses the PVC", WEB IN_WEB("pod") "pod.spec.restartPolicy=Always",
      "Deployment/web" ON_A},
-    {"only an earlier revision uses the PVC",
-     LOW_MEMORY WEB IN_WEB("pod") "pod.spec.restartPolicy=Always", "Deployment/web" ON_A},
     {"a given workload is the only candidate",
      WEB "web" MOUNTS "vm.kind=VirtualMachine vm" MOUNTS, "VirtualMachine/vm" ON_A},
-    {"an operator's pods", LOW_MEMORY OPERATED("y", "data") OPERATED("z", "data"),
+    {"an operator's pods", OPERATED("y", "data") OPERATED("z", "data"),
      "Cluster.example.org/pg 1 foreign" ON_A},
     {"they use another PVC", "pod=null " OPERATED("z", "logs"), ""},
     {"a snapshot's nodes", TWO_PODS "a.kind=Node", "copy.nodes=[{name:a}]"},

@@ -35,13 +35,10 @@ static void list_requests(struct scene *s)
 {
     const struct dc_stop stop = make_stop(s);
     struct dc_restart_trial trial = {0};
-    bool permits;
+    const bool permits =
+        dc_restart_trial_permits(&stop, !dc_json_bool(s->objects, "waits"), &trial, &s->out);
 
-    SCENE_CALL(permits = dc_restart_trial_permits(&stop, !dc_json_bool(s->objects, "waits"),
-                                                  &trial, &s->out));
-    s->lacked_memory = s->out.incomplete;
-    if (s->lacked_memory)
-        return;
+    assert_false(s->out.incomplete);
     assert_int_equal(permits, s->out.n_requests == 0);
     assert_int_equal(permits, !s->out.tolerates_4xx);
     for (const struct dc_kube_request *r = s->out.requests;
@@ -56,12 +53,11 @@ static void list_requests(struct scene *s)
 }
 
 static const struct scene_case one_pod_of_each_template_is_tried[] = {
-    {"a replica", LOW_MEMORY "pod.metadata.ownerReferences.0.blockOwnerDeletion=true",
-     "pod<db"},
+    {"a replica", "pod.metadata.ownerReferences.0.blockOwnerDeletion=true", "pod<db"},
     {"the plan begins no stop", "waits=true", ""},
     {"a move", MOVE, "pod<db"},
     {"a restore is the remedy", RESTORE, ""},
-    {"two replicas", LOW_MEMORY REPLICA("z", "data"), "pod<db"},
+    {"two replicas", REPLICA("z", "data"), "pod<db"},
     {"a later group has another revision",
      TWO_GROUPS OLD_REVISION REPLICA("z", "logs") "z#" DC_LABEL_REVISION "=v1", "pod<db z<v1"},
     {"that pod keeps running", OLD_REVISION REPLICA("z", "logs") "z#" DC_LABEL_REVISION "=v1",
@@ -78,16 +74,15 @@ static const struct scene_case one_pod_of_each_template_is_tried[] = {
      "pod.metadata.labels=null",
      ""},
     {"a volumeClaimTemplate",
-     LOW_MEMORY "db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] "
-                "pod.spec.volumes.0.name=token pod.spec.volumes.1.name=v " SPEC
-                ".volumes=[{'name':'v'},{'name':'tmp'}]",
+     "db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] "
+     "pod.spec.volumes.0.name=token pod.spec.volumes.1.name=v " SPEC
+     ".volumes=[{'name':'v'},{'name':'tmp'}]",
      "pod<db v=PVC tmp"},
     {"it is followed by many volumes",
-     LOW_MEMORY
      "db.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] pod.spec.volumes.1.name=v " SPEC
      ".volumes=[{},{},{},{},{},{},{},{'name':'ninth'}]",
      "pod<db v=PVC ninth"},
-    {"Secrets and ConfigMaps", LOW_MEMORY NEEDS, "Secret/key ConfigMap/conf pod<db a b"},
+    {"Secrets and ConfigMaps", NEEDS, "Secret/key ConfigMap/conf pod<db a b"},
     {"no pod is Ready anyway", NEEDS "pod" UNREADY, "pod<db a b"},
     {"the kubelet starts a pod without these",
      SPEC "={'imagePullSecrets':[{'name':'pull'}],'serviceAccountName':'sa'}", "pod<db"},

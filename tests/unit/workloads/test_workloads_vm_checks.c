@@ -155,14 +155,13 @@ static void exclude_disks(struct scene *s)
     DC_AUTO(dc_workload_volumes_done)
     struct dc_workload_volumes found = {json_pack("[s]", "logs"), json_array()};
 
-    SCENE_CALL(s->lacked_memory = !dc_vm_exclude_undeclared_disks(scene_get(s, "vm"),
-                                                                  scene_get(s, "vmi"), &found));
+    dc_vm_exclude_undeclared_disks(scene_get(s, "vm"), scene_get(s, "vmi"), &found);
     scene_add(s, true, "%s", dc_json_text_or_empty(json_array_get(found.excluded, 0), "name"));
 }
 
 static const struct scene_case a_snapshot_reports_the_disks_that_it_lacks[] = {
     {"the template has all", "", ""},
-    {"it lacks one", LOW_MEMORY TEMPLATE "volumes=[]", "data"},
+    {"it lacks one", TEMPLATE "volumes=[]", "data"},
     {"the VMI has finished", OFF TEMPLATE "volumes=[]", ""},
     {"the template has it under another name", "vmi.spec.volumes=[" DISK("x", "logs") "]", ""},
 };
@@ -214,12 +213,10 @@ SCENE_TEST(only_the_last_launcher_pod_counts, LAUNCHER("a", "2020"), judge_pod);
 
 static void revert_migration(struct scene *s)
 {
-    dc_autojson json_t *vm = NULL;
+    dc_autojson json_t *vm = dc_vm_revert_migration(scene_get(s, "vm"));
     const json_t *template;
     size_t i;
 
-    SCENE_CALL(vm = dc_vm_revert_migration(scene_get(s, "vm")));
-    s->lacked_memory = !vm;
     const json_t *volume = json_array_get(dc_json_at(vm, "spec.template.spec.volumes"), 0);
 
     scene_add(s, true, "%s", dc_json_text_or_empty(volume, "persistentVolumeClaim.claimName"));
@@ -236,7 +233,7 @@ static void revert_migration(struct scene *s)
              "vm.spec.dataVolumeTemplates=[{'metadata':{'name':'data'}}] "
 
 static const struct scene_case a_reverted_vm_references_the_sources[] = {
-    {"a PVC", LOW_MEMORY, "old"},
+    {"a PVC", "", "old"},
     {"a hotplugged PVC", TEMPLATE "volumes.0.persistentVolumeClaim.hotpluggable=true",
      "old hotpluggable"},
     {"a DataVolume", DATA_VOLUME, "old"},
