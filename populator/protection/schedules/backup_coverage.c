@@ -15,10 +15,10 @@
 #include "runtime/schedule/schedule.h"
 #include "schedules/snapshot_losses.h"
 
-static bool add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
+static void add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
 {
-    return dc_json_append(dc_json_object_at(index, dc_namespace(export)), claim,
-                          json_incref(backup));
+    (void)dc_json_append(dc_json_object_at(index, dc_namespace(export)), claim,
+                         json_incref(backup));
 }
 
 /* Adopted backups and those of releases up to 0.5.0 have only the due time in their name. */
@@ -54,7 +54,7 @@ int64_t dc_get_last_capture_time(const json_t *export, const json_t *list)
                 : dc_time_s(export, "status.lastBackupTime");
 }
 
-static bool index_scheduled_backup(json_t *index, const json_t *export, const json_t *entry,
+static void index_scheduled_backup(json_t *index, const json_t *export, const json_t *entry,
                                    bool is_active)
 {
     const json_t *name;
@@ -78,9 +78,7 @@ static bool index_scheduled_backup(json_t *index, const json_t *export, const js
         json_object_get(entry, "losses"));
 
     json_array_foreach (json_object_get(entry, "lastCopyOf"), i, name)
-        if (!add_backup(index, export, json_string_value(name), backup))
-            return false;
-    return true;
+        add_backup(index, export, json_string_value(name), backup);
 }
 
 /* Returns when the data was captured, or 0 for the replaced volumes of an undo snapshot. */
@@ -101,7 +99,7 @@ static bool omits_files(const json_t *export)
            DC_LOSS_FILES_OMITTED;
 }
 
-static bool index_single_backup(json_t *index, const json_t *export, const json_t *source)
+static void index_single_backup(json_t *index, const json_t *export, const json_t *source)
 {
     dc_autojson json_t *backup =
         json_pack("{ss ss sI ss sO*}", "export", dc_name(export), "name", dc_name(export),
@@ -111,14 +109,12 @@ static bool index_single_backup(json_t *index, const json_t *export, const json_
     const json_t *volume;
     size_t i;
 
-    if (dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim"))
-        return omits_files(export) ||
-               add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"),
-                          backup);
-    json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
-        if (!add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup))
-            return false;
-    return true;
+    if (!dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim")) {
+        json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
+            add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup);
+    } else if (!omits_files(export)) {
+        add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"), backup);
+    }
 }
 
 bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
@@ -135,10 +131,10 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
      */
     if (dc_json_str(export, "status.push.completionTime") &&
         !dc_find_owner(export, "VolumeExport"))
-        return index_single_backup(index, export, source);
-    json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
-        if (!index_scheduled_backup(index, export, entry, is_active))
-            return false;
+        index_single_backup(index, export, source);
+    else
+        json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
+            index_scheduled_backup(index, export, entry, is_active);
     return true;
 }
 

@@ -44,7 +44,7 @@ int64_t dc_get_last_capture_time(const json_t *export, const json_t *list);
 
 /*
  * Adds a VolumeExport's backups to `index`, a JSON object. `source` is its WorkloadSnapshot, or
- * NULL. Returns false if out of memory.
+ * NULL.
  */
 bool dc_index_backups(json_t *index, const json_t *export, const json_t *source);
 struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, int64_t now_s);

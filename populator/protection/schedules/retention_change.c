@@ -9,6 +9,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
@@ -84,13 +85,11 @@ json_t *dc_list_expiring_backups(const json_t *rules, const json_t *status)
     const size_t n = json_array_size(list);
     const int64_t expiry_s =
         get_backup_time(json_array_get(list, n - 1)) - get_last_copy_ttl(rules);
-    dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
-    dc_autojson json_t *names = json_array();
+    dc_autofree struct dc_retained *series = dc_xcalloc(n, sizeof *series);
+    json_t *names = json_array();
     struct dc_zone zone;
     size_t i;
 
-    if (!series)
-        return NULL;
     const bool has_zone = dc_zone_load(dc_json_text_or_empty(status, "timeZone"), &zone,
                                        &(struct dc_err){0}) == 0;
     const struct dc_retention retention = dc_schedule_retention(rules, has_zone ? &zone : NULL);
@@ -98,9 +97,9 @@ json_t *dc_list_expiring_backups(const json_t *rules, const json_t *status)
         series[i] = describe_backup(entry, expiry_s);
     dc_retention_apply(&retention, series, n);
     json_array_foreach (list, i, entry)
-        if (!series[i].kept && json_array_append(names, json_object_get(entry, "name")) != 0)
-            return NULL;
-    return dc_steal(names);
+        if (!series[i].kept)
+            (void)json_array_append(names, json_object_get(entry, "name"));
+    return names;
 }
 
 /* --- The confirmation: the export's generation, and a hash of its UID and the rules --- */
@@ -113,7 +112,7 @@ static bool format_confirmation(const json_t *export, const json_t *rules, int64
     dc_autofree char *text = json_dumps(subject, JSON_COMPACT | JSON_SORT_KEYS);
     char hex[DC_SHA256_HEX];
 
-    if (!text || dc_sha256_hex(text, strlen(text), hex, &(struct dc_err){0}) != 0)
+    if (dc_sha256_hex(text, strlen(text), hex, &(struct dc_err){0}) != 0)
         return false;
     (void)snprintf(ret, DC_CONFIRMATION_SIZE, "%" PRId64 "-%.12s", generation, hex);
     return true;

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/retention.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
@@ -146,21 +147,18 @@ json_t *dc_scheduled_select(const json_t *snapshots,
                             bool (*belongs)(const json_t *to, const json_t *snapshot),
                             const json_t *to)
 {
-    dc_autofree json_t **found = calloc(json_array_size(snapshots) + 1, sizeof(json_t *));
-    dc_autojson json_t *sorted = json_array();
+    dc_autofree json_t **found = dc_xcalloc(json_array_size(snapshots), sizeof(json_t *));
+    json_t *sorted = json_array();
     json_t *snapshot;
     size_t i, n = 0;
 
-    if (!found)
-        return NULL;
     json_array_foreach (snapshots, i, snapshot)
         if (belongs(to, snapshot) && !dc_json_is_deleting(snapshot))
             found[n++] = snapshot;
     qsort(found, n, sizeof(json_t *), compare_members);
     for (i = 0; i < n; i++)
-        if (json_array_append(sorted, found[i]) != 0)
-            return NULL;
-    return dc_steal(sorted);
+        (void)json_array_append(sorted, found[i]);
+    return sorted;
 }
 
 const json_t *dc_scheduled_members(struct dc_view *v, const json_t *schedule)

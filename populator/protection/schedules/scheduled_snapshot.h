@@ -44,8 +44,7 @@ int64_t dc_scheduled_find_adopted_until(const json_t *schedule, const json_t *me
 const json_t *dc_scheduled_members(struct dc_view *v, const json_t *schedule);
 /*
  * Return a new array of the snapshots that satisfy belongs(to, snapshot) and are not being
- * deleted, oldest first, or NULL if out of memory. For a schedule, pass
- * dc_scheduled_is_member().
+ * deleted, oldest first. For a schedule, pass dc_scheduled_is_member().
  */
 json_t *dc_scheduled_select(const json_t *snapshots,
                             bool (*belongs)(const json_t *to, const json_t *snapshot),

@@ -137,19 +137,6 @@ static const struct scene_case only_a_readable_backup_of_this_volume_protects_it
 SCENE_TEST(only_a_readable_backup_of_this_volume_protects_it, BASE LAST "startTime" AT(25),
            describe_usability);
 
-static void describe_failures(struct scene *s)
-{
-    scene_add(s, !dc_index_backups(NULL, scene_get(s, "e"), scene_get(s, "cron")), "e");
-    scene_add(s, !dc_index_backups(NULL, scene_get(s, "once"), NULL), "once");
-}
-
-static const struct scene_case failed_allocation_is_reported[] = {
-    {"an export of the PVC", OF_PVC, "e once"},
-    {"an export of the workload", OF_WORKLOAD, "e once"},
-};
-
-SCENE_TEST(failed_allocation_is_reported, BASE, describe_failures);
-
 TEST(working_copies_are_left_out)
 {
     static const char *const labels[] = {"app", DC_LABEL_TEMPORARY, DC_LABEL_CLAIM_UID,

@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 
-#include "lib/fault.h"
 #include "runtime/names.h"
 #include "schedules/scheduled_snapshot.h"
 
@@ -149,34 +148,6 @@ TEST(a_requested_snapshot_is_awaited_until_it_is_stored)
     };
 
     scene_check(SCHEDULE REQUESTED, rows, DC_LEN(rows), judge_request);
-}
-
-static void *refuse_allocation(size_t size)
-{
-    (void)size;
-    return NULL;
-}
-
-static bool accept_and_exhaust_memory(const json_t *schedule, const json_t *snapshot)
-{
-    (void)schedule;
-    (void)snapshot;
-    json_set_alloc_funcs(refuse_allocation, free);
-    return true;
-}
-
-TEST(no_partial_list_is_returned_without_memory)
-{
-    dc_autojson json_t *all = json_pack("[{}]");
-
-    t_fault_arm(0);
-    assert_null(dc_scheduled_select(all, accept_and_exhaust_memory, NULL));
-    assert_true(t_fault_disarm());
-    /* An array has room for 8 items before it must grow. */
-    for (int i = 0; i < 8; i++)
-        assert_int_equal(json_array_append_new(all, json_object()), 0);
-    assert_null(dc_scheduled_select(all, accept_and_exhaust_memory, NULL));
-    json_set_alloc_funcs(malloc, free);
 }
 
 TEST(a_time_beyond_the_calendar_is_left_out_of_the_name)
