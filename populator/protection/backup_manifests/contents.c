@@ -66,18 +66,18 @@ static bool restore_template_classes(json_t *workload)
 }
 
 /* Adds the ControllerRevision of a VM's instance type or preference, if there is one. */
-static bool add_revision(json_t *contents, const json_t *documents, const json_t *vm,
+static void add_revision(json_t *contents, const json_t *documents, const json_t *vm,
                          const char *matcher)
 {
     const char *name =
         dc_json_str(json_object_get(json_object_get(vm, "spec"), matcher), "revisionName");
     const json_t *revision = name ? dc_json_find(documents, "metadata.name", name) : NULL;
 
-    return !dc_json_at(revision, "data") ||
-           dc_json_append(contents, "revisions",
-                          json_pack("{ss ss sO* sO}", "of", matcher, "name", name, "labels",
-                                    dc_json_at(revision, "metadata.labels"), "data",
-                                    dc_json_at(revision, "data")));
+    if (dc_json_at(revision, "data"))
+        (void)dc_json_append(contents, "revisions",
+                             json_pack("{ss ss sO* sO}", "of", matcher, "name", name, "labels",
+                                       dc_json_at(revision, "metadata.labels"), "data",
+                                       dc_json_at(revision, "data")));
 }
 
 static bool add_workload(json_t *contents, const json_t *documents)
@@ -93,9 +93,10 @@ static bool add_workload(json_t *contents, const json_t *documents)
     if (!restore_template_classes(workload))
         return false;
     remove_own_annotations(workload);
-    return json_object_set(contents, "workload", workload) == 0 &&
-           add_revision(contents, documents, workload, "instancetype") &&
-           add_revision(contents, documents, workload, "preference");
+    (void)json_object_set(contents, "workload", workload);
+    add_revision(contents, documents, workload, "instancetype");
+    add_revision(contents, documents, workload, "preference");
+    return true;
 }
 
 static bool add_missing_volumes(json_t *contents, const char *manifests)
@@ -108,13 +109,13 @@ static bool add_missing_volumes(json_t *contents, const char *manifests)
 }
 
 /* Each PVC records the indications of its snapshot. */
-static bool add_rolling(json_t *contents, const json_t *volumes)
+static void add_rolling(json_t *contents, const json_t *volumes)
 {
     dc_autojson json_t *original =
         dc_recovery_original(json_object_get(json_array_get(volumes, 0), "claim"));
 
-    return !strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING) ||
-           dc_json_put(contents, "rolling", json_true());
+    if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
+        (void)dc_json_put(contents, "rolling", json_true());
 }
 
 int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err *err)
@@ -126,14 +127,16 @@ int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err
     if (dc_recovery_parse_manifests(manifests, strlen(manifests), &documents, err) != 0 ||
         dc_recovery_find_volumes(documents, &volumes, err) != 0)
         return -1;
-    if (!add_rolling(contents, volumes))
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    add_rolling(contents, volumes);
     json_array_foreach (volumes, i, volume)
-        if (!dc_json_append(contents, "volumes",
-                            describe_volume(json_object_get(volume, "claim"))))
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
-    if (!add_workload(contents, documents) || !add_missing_volumes(contents, manifests))
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+        (void)dc_json_append(contents, "volumes",
+                             describe_volume(json_object_get(volume, "claim")));
+    if (!add_workload(contents, documents))
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "a volumeClaimTemplate in the manifests has no spec");
+    if (!add_missing_volumes(contents, manifests))
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the list of missing volumes in the manifests is not valid UTF-8");
     *ret = dc_steal(contents);
     return 0;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -56,7 +57,7 @@ static int add_volume(const json_t *documents, json_t *import, json_t *volumes,
 {
     const char *url = dc_json_text_or_empty(import, "spec.s3.url");
     const char *end = url + strcspn(url, "#?"), *slash = memrchr(url, '/', (size_t)(end - url));
-    dc_autofree char *object = slash ? strndup(slash + 1, (size_t)(end - slash - 1)) : NULL;
+    dc_autofree char *object = slash ? dc_xstrndup(slash + 1, (size_t)(end - slash - 1)) : NULL;
     const size_t query = dc_starts_with(end, "?versionId=") ? strcspn(end, "#&") : 0;
     json_t *claim = dc_json_find(documents, "spec.dataSourceRef.name", dc_name(import));
 
@@ -64,10 +65,9 @@ static int add_volume(const json_t *documents, json_t *import, json_t *volumes,
         return fail_damaged(err, "do not have a PVC for each Import");
     if (!object || !dc_chain_is_name(object) || !dc_json_str(import, "spec.checksum"))
         return fail_damaged(err, "lack the object or the checksum of a volume");
-    if (json_array_append_new(volumes, json_pack("{ss ss ss% sO sO}", "name", dc_name(import),
-                                                 "object", object, "version", end, query,
-                                                 "import", import, "claim", claim)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    (void)json_array_append_new(volumes, json_pack("{ss ss ss% sO sO}", "name", dc_name(import),
+                                                   "object", object, "version", end, query,
+                                                   "import", import, "claim", claim));
     return 0;
 }
 
@@ -102,23 +102,18 @@ static bool has_kind(const char *text, size_t len, const char *kind)
 }
 
 /* A workload that exceeds the parser's limits must not keep its volumes from being restored. */
-static int add_workload_document(json_t *documents, const char *text, size_t len,
-                                 struct dc_err *err)
+static void add_workload_document(json_t *documents, const char *text, size_t len)
 {
     static const char *const kinds[] = {"StatefulSet", "Deployment", "VirtualMachine",
                                         "ControllerRevision"};
     dc_autojson json_t *parsed = NULL;
-    struct dc_err why = {0};
+    struct dc_err ignored = {0};
     bool is_wanted = false;
 
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         is_wanted |= has_kind(text, len, kinds[i]);
-    if (!is_wanted ||
-        (dc_yaml_parse(text, len, &parsed, &why) != 0 && why.kind != DC_NO_MEMORY))
-        return 0;
-    return json_array_append(documents, parsed) == 0
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (is_wanted && dc_yaml_parse(text, len, &parsed, &ignored) == 0)
+        (void)json_array_append(documents, parsed);
 }
 
 /*
@@ -129,28 +124,27 @@ static int add_document(json_t *documents, const char *text, size_t len, struct 
 {
     dc_autojson json_t *parsed = NULL;
 
-    if (!has_kind(text, len, "Import") && !has_kind(text, len, CLAIM))
-        return add_workload_document(documents, text, len, err);
+    if (!has_kind(text, len, "Import") && !has_kind(text, len, CLAIM)) {
+        add_workload_document(documents, text, len);
+        return 0;
+    }
     if (dc_yaml_parse_all(text, len, &parsed, err) != 0 || json_array_size(parsed) != 1)
-        return err->kind == DC_NO_MEMORY ? -1 : fail_damaged(err, "are not valid YAML");
+        return fail_damaged(err, "are not valid YAML");
     json_t *document = json_array_get(parsed, 0);
     if (dc_json_text_is(document, "kind", CLAIM) &&
         dc_json_quantity(document, "spec.resources.requests.storage") == 0)
         return fail_damaged(err, "lack the size of a volume");
-    return json_array_append(documents, document) == 0
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    (void)json_array_append(documents, document);
+    return 0;
 }
 
 int dc_recovery_parse_manifests(const char *text, size_t len, json_t **ret, struct dc_err *err)
 {
     if (len == 0 || memchr(text, '\0', len))
         return fail_damaged(err, "are not text");
-    DC_AUTO(dc_secret_free) char *copy = strndup(text, len);
+    DC_AUTO(dc_secret_free) char *copy = dc_xstrndup(text, len);
     dc_autojson json_t *documents = json_array();
 
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
     if (dc_manifests_check_head(copy, &text, err) != 0)
         return -1;
     while (*text) {
@@ -178,10 +172,7 @@ int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct 
 
 json_t *dc_recovery_join_url(const char *prefix, const char *name)
 {
-    dc_autofree char *url = dc_object_url_resolve(prefix);
-
-    if (!url)
-        return NULL;
+    dc_autofree char *url = dc_xcheck(dc_object_url_resolve(prefix));
     size_t len = strcspn(url, "#"), end = len;
 
     while (end > 0 && strchr("/ \t\r\n", url[end - 1]))
@@ -195,11 +186,8 @@ json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place 
     const json_t *exact = json_object_get(stored, "exact");
     const bool is_tree = dc_json_text_is(stored, "contentType", "archive");
     const bool decrypts = json_object_get(stored, "decryption") && from->key_secret;
-    dc_autofree char *path = dc_asprintf(
+    dc_autofree char *path = dc_xasprintf(
         "%s/%s%s", from->backup, dc_json_text_or_empty(volume, "object"), from->version);
-
-    if (!path)
-        return NULL;
     json_t *s3 = json_pack("{so sO* sO* sO*}", "url",
                            dc_recovery_join_url(dc_json_text_or_empty(bucket, "url"), path),
                            "serviceAccountName", json_object_get(bucket, "serviceAccountName"),

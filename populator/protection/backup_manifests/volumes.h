@@ -63,13 +63,13 @@ struct dc_recovery_place {
 };
 
 /*
- * Builds the Import spec for an entry from dc_recovery_find_volumes(). Returns NULL if out of
- * memory.
+ * Builds the Import spec for an entry from dc_recovery_find_volumes(). Returns NULL if a string
+ * in `from` is not valid UTF-8.
  */
 json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place *from);
 
 /*
- * Appends "/name" to the URL's path, keeping any "#region" suffix. Returns NULL if out of
- * memory.
+ * Appends "/name" to the URL's path, keeping any "#region" suffix. Returns NULL if the result
+ * is not valid UTF-8.
  */
 json_t *dc_recovery_join_url(const char *prefix, const char *name);
