@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "runtime/planned_condition.h"
 #include "workloads/groups.h"
 #include "workloads/vm_checks.h"
 
@@ -13,8 +14,10 @@ bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
     struct dc_stop_verdict verdict = {0};
 
     dc_check_vm_state(f->workload, f->instance, &verdict);
-    if (verdict.result == DC_STOP_REFUSE)
-        return dc_ws_refuse(refusal, verdict.reason, "%s", verdict.message);
+    if (verdict.result == DC_STOP_REFUSE) {
+        dc_set_reason(refusal, verdict.reason, "%s", verdict.message);
+        return false;
+    }
     (void)dc_json_put(
         status, "copy",
         json_pack("{ss ss}", "phase", "Checking", "message", "preparing to stop the workload"));
