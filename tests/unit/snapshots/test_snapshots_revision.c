@@ -134,7 +134,7 @@ static void record_again(struct scene *s)
 static const struct scene_case a_stop_records_the_end_of_a_rollout[] = {
     {"it has finished", "", "v2"},
     {"a partition holds it", SET_POD("b", "v1"), "v1 mixed"},
-    {"no pod runs", "a=null", "v3"},
+    {"no pod runs", "a=null db.status.updateRevision=v2", "v3"},
     {"the pod's revision has no template", "v2.data=null", "v3"},
     {"the source is PVCs", "s.status={}", ""},
 };

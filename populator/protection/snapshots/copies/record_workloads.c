@@ -2,8 +2,6 @@
 /* snapshots/copies/record_workloads.c - finds the workloads that a new snapshot has to stop. */
 #include "snapshots/copies/stop.h"
 
-#include <stdio.h>
-
 #include "runtime/planned_condition.h"
 #include "workloads/groups.h"
 #include "workloads/vm_checks.h"
