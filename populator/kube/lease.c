@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "kube/object.h"
@@ -191,7 +192,9 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     struct dc_kube_lease *l = arg;
 
     l->call = NULL;
-    report_outage(l, reply);
+    /* An update without a resourceVersion is invalid if another process has created the Lease. */
+    if (l->observed || !l->spec.creates_by_update || reply->answer != DC_KUBE_INVALID)
+        report_outage(l, reply);
     if (reply->answer == DC_KUBE_DONE) {
         store_observed_lease(l, reply->body);
         extend_term(l);
@@ -207,7 +210,8 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
 
 static void take_lease(struct dc_kube_lease *l)
 {
-    struct dc_kube_request r = {.verb = l->observed ? DC_KUBE_REPLACE : DC_KUBE_CREATE};
+    const bool updates = l->observed || l->spec.creates_by_update;
+    struct dc_kube_request r = {.verb = updates ? DC_KUBE_REPLACE : DC_KUBE_CREATE};
     json_t *was = json_object_get(json_object_get(l->observed, "spec"), "leaseTransitions");
 
     l->transitions = json_integer_value(was) + (l->observed && !is_held_by_us(l));
@@ -228,7 +232,7 @@ static void report_holder(struct dc_kube_lease *l)
     if (!l->spec.on_other_leader || (l->reported && strcmp(l->reported, holder) == 0))
         return;
     free(l->reported);
-    l->reported = strdup(holder); /* If this fails, the holder is just reported again. */
+    l->reported = dc_xstrdup(holder);
     l->spec.on_other_leader(l->spec.arg, holder);
 }
 
@@ -304,6 +308,11 @@ bool dc_kube_lease_held(const struct dc_kube_lease *l)
     return l->until_ns != 0 && now < l->until_ns && now >= l->from_ns;
 }
 
+const json_t *dc_kube_lease_object(const struct dc_kube_lease *l)
+{
+    return l->observed;
+}
+
 static void on_released(struct dc_kube_lease *l)
 {
     dc_loop_timer_disarm(l->loop, &l->timer);
@@ -374,18 +383,11 @@ void dc_kube_lease_release(struct dc_kube_lease *l, uint32_t timeout_ms,
     dc_loop_timer_arm(l->loop, &l->timer, l->call ? timeout_ms : 0);
 }
 
-static void lease_free_at(struct dc_kube_lease **l)
+struct dc_kube_lease *dc_kube_lease_new(struct dc_kube *kube,
+                                        const struct dc_kube_lease_spec *spec)
 {
-    dc_kube_lease_free(*l);
-}
+    struct dc_kube_lease *l = dc_xcalloc(1, sizeof *l);
 
-int dc_kube_lease_new(struct dc_kube *kube, const struct dc_kube_lease_spec *spec,
-                      struct dc_kube_lease **ret, struct dc_err *err)
-{
-    DC_AUTO(lease_free_at) struct dc_kube_lease *l = calloc(1, sizeof *l);
-
-    if (!l)
-        return dc_fail(err, DC_NO_MEMORY, 0, "lease");
     l->kube = kube;
     l->loop = dc_kube_transport_of(kube)->loop;
     l->spec = *spec;
@@ -393,14 +395,11 @@ int dc_kube_lease_new(struct dc_kube *kube, const struct dc_kube_lease_spec *spe
     l->spec.retry_ms = spec->retry_ms ? spec->retry_ms : RETRY_MS;
     l->timer.fire = on_poll_timer;
     l->expiry_timer.fire = on_term_expired;
-    l->ns = strdup(spec->ns);
-    l->name = strdup(spec->name);
-    l->holder = strdup(spec->holder);
-    if (!l->ns || !l->name || !l->holder)
-        return dc_fail(err, DC_NO_MEMORY, 0, "lease");
+    l->ns = dc_xstrdup(spec->ns);
+    l->name = dc_xstrdup(spec->name);
+    l->holder = dc_xstrdup(spec->holder);
     read_lease(l);
-    *ret = dc_steal(l);
-    return 0;
+    return l;
 }
 
 void dc_kube_lease_free(struct dc_kube_lease *l)

@@ -33,6 +33,11 @@ struct dc_kube_lease_spec {
      */
     bool takes_over;
     /*
+     * Create a missing Lease with PUT instead of POST. RBAC can then limit the permission
+     * "create" to this name (AllowCreateOnUpdate in pkg/registry/coordination/lease).
+     */
+    bool creates_by_update;
+    /*
      * Called when we acquire the Lease. `transitions` counts the changes of holder, and serves
      * as a fencing token.
      */
@@ -56,8 +61,10 @@ struct dc_kube_lease_spec {
  * Join the leader election. `kube` must outlive the result, and strings are copied. Callbacks
  * run on the event loop's thread, never inside this call.
  */
-int dc_kube_lease_new(struct dc_kube *kube, const struct dc_kube_lease_spec *spec,
-                      struct dc_kube_lease **ret, struct dc_err *err);
+struct dc_kube_lease *dc_kube_lease_new(struct dc_kube *kube,
+                                        const struct dc_kube_lease_spec *spec);
+/* The Lease as last seen, or NULL. It is valid until the event loop continues. */
+const json_t *dc_kube_lease_object(const struct dc_kube_lease *lease);
 /*
  * Whether we hold the Lease right now. Check this before doing work, because a process that was
  * suspended gets the `lost` callback late.

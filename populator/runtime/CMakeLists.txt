@@ -9,7 +9,7 @@ decant_library(runtime CONVERSION
         frame/state_metrics.c frame/view.c frame/work_queue.c
         process/controllers.c process/http.c process/leader.c process/loop_call.c process/metric_totals.c
         process/metrics.c process/program.c process/review_cache.c process/runtime.c process/scraper_access.c
-        process/settings.c
+        process/hooks.c process/other_installation.c process/settings.c
         schedule/schedule.c
         storage/bundle.c storage/claim_data.c storage/claim_selector.c storage/class_lookup.c storage/destroy.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/fast_paths.c

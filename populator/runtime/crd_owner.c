@@ -32,13 +32,16 @@ static bool has_operator(const json_t *crd)
     return false;
 }
 
-bool dc_is_our_crd(enum dc_kube_kind kind, const json_t *crd)
+bool dc_is_our_crd_in_group(const char *group, const json_t *crd)
 {
-    const char *group = dc_kube_resource(kind)->group;
-
     if (strcmp(group, DC_KUBE_GROUP) == 0 || strcmp(group, DC_PROTECTION_GROUP) == 0)
         return true;
     /* CRDs from version 0.2.0 and earlier have only the part-of label. */
     return !has_operator(crd) && (label_is_decant(crd, DC_LABEL_SERVED_BY) ||
                                   label_is_decant(crd, "app.kubernetes.io/part-of"));
+}
+
+bool dc_is_our_crd(enum dc_kube_kind kind, const json_t *crd)
+{
+    return dc_is_our_crd_in_group(dc_kube_resource(kind)->group, crd);
 }

@@ -14,3 +14,4 @@
  * `crd` needs only its metadata.
  */
 bool dc_is_our_crd(enum dc_kube_kind kind, const json_t *crd);
+bool dc_is_our_crd_in_group(const char *group, const json_t *crd);

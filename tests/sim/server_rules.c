@@ -525,10 +525,22 @@ static void admission_policies_restrict_the_controller_and_users(const struct ru
     sim_await(create_as("ann", export) == 201);
 }
 
+static void an_update_without_a_version_creates_a_lease_once(const struct rule_place *at)
+{
+    const json_t *lease =
+        sim_yaml("{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: "
+                 "{namespace: %s, name: l}, spec: {holderIdentity: a}}",
+                 at->ns);
+
+    assert_int_equal(replace_object(lease), 201);
+    assert_int_equal(replace_object(lease), 422);
+}
+
 const struct rule server_rules[] = {
     RULE(creating_validates_and_completes_an_object),
     RULE(invalid_metadata_is_rejected),
     RULE(a_stale_resource_version_causes_a_conflict),
+    RULE(an_update_without_a_version_creates_a_lease_once),
     RULE(a_json_patch_applies_only_if_its_tests_pass),
     RULE(the_status_is_written_only_through_its_subresource),
     RULE(custom_resources_follow_their_schema),

@@ -281,6 +281,7 @@ struct sim_scenario {
     bool calm_only; /* Only the calm run, for long scenarios with their own restarts. */
     /* The controller creates its certificates, instead of using --tls-dir. */
     bool certificates;
+    bool renews_leases; /* Leases have their real duration, instead of weeks. */
 };
 
 /*

@@ -66,6 +66,7 @@ enum cli_object {
     CLI_NS_SYSTEM,
     CLI_NS_VOLUMES,
     CLI_LEASE,
+    CLI_CLUSTER_LEASE,   /* Its holder is the namespace of the installation that serves. */
     CLI_WORKER_TEMPLATE, /* The PodTemplate for worker pods. */
     CLI_SECRET_CONTROLLER,
     CLI_SECRET_NODE,

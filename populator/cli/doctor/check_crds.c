@@ -61,8 +61,9 @@ static bool is_disabled(const struct cli_observation *s, enum dc_kube_kind kind)
     return cli_is_feature_disabled(s->object[CLI_DEPLOYMENT].body, dc_get_feature(kind));
 }
 
-#define UPGRADE \
-    "Helm does not upgrade CRDs. In the source of this version of Decant, run: kubectl apply "
+#define UPGRADE                                                                              \
+    "run helm upgrade with crds.enabled=true. Or, in the source of this version of Decant, " \
+    "run: kubectl apply "
 
 static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
@@ -71,7 +72,7 @@ static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_k
     if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))
         return UPGRADE "-f deploy/helm/decant/charts/crds/crds";
     if (is_in_group(kind, "cdi.kubevirt.io"))
-        return UPGRADE "-f deploy/helm/decant/charts/cdi/crds";
+        return UPGRADE "-k deploy/cdi/crds";
     return UPGRADE "-k deploy/crds";
 }
 

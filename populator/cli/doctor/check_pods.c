@@ -14,6 +14,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
+#include "runtime/process/other_installation.h"
 
 /* How long a CSI node plugin may take to register with kubelet. */
 #define REGISTRATION_MS 30000
@@ -90,6 +91,24 @@ static void report_controller_pods(const struct cli_observation *s, struct cli_f
                         "namespace %s has no pods of decant-controller", s->ns);
 }
 
+/* The elected controller works only if its installation holds the cluster-wide Lease. */
+static void report_leader(const struct cli_observation *s, const char *leader,
+                          struct cli_findings *f)
+{
+    const char *holder = dc_json_str(s->object[CLI_CLUSTER_LEASE].body, "spec.holderIdentity");
+
+    if (holder && strcmp(holder, s->ns) != 0)
+        cli_add_finding(
+            f, CLI_WRONG, "controller",
+            "uninstall one of the two; a CSI driver's chart should include "
+            "decant-agent instead of decant",
+            "%s waits, because Decant in namespace %s holds the Lease " DC_CLUSTER_LEASE_NS
+            "/" DC_CLUSTER_LEASE_NAME,
+            leader, holder);
+    else
+        cli_add_finding(f, CLI_OK, "controller", NULL, "%s leads", leader);
+}
+
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f)
 {
     const struct cli_api_call *q = &s->object[CLI_LEASE];
@@ -108,7 +127,7 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
 
         (void)dc_clock_parse(dc_json_text_or_empty(q->body, "spec.renewTime"), &renewed_ms);
         if (stale < 0) {
-            cli_add_finding(f, CLI_OK, "controller", NULL, "%s leads", holder);
+            report_leader(s, holder, f);
             return;
         }
         if (holder[0])

@@ -20,6 +20,7 @@
 #include "cli/doctor/support/bundle.h"
 #include "kube/yaml_parse.h"
 #include "runtime/names.h"
+#include "runtime/process/other_installation.h"
 
 #define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 
@@ -46,6 +47,7 @@ static void fetch_objects(struct cli_session *session, struct cli_observation *s
         [CLI_NS_SYSTEM] = {DC_KUBE_NAMESPACE, NULL, s->ns, NULL},
         [CLI_NS_VOLUMES] = {DC_KUBE_NAMESPACE, NULL, s->volumes_ns, NULL},
         [CLI_LEASE] = {DC_KUBE_LEASE, s->ns, "decant-controller", NULL},
+        [CLI_CLUSTER_LEASE] = {DC_KUBE_LEASE, DC_CLUSTER_LEASE_NS, DC_CLUSTER_LEASE_NAME, NULL},
         [CLI_SECRET_CONTROLLER] = {DC_KUBE_SECRET, s->ns, "decant-controller-tls", NULL},
         [CLI_SECRET_NODE] = {DC_KUBE_SECRET, s->ns, "decant-node-tls", NULL},
         [CLI_SECRET_GATEWAY] = {DC_KUBE_SECRET, s->ns, "decant-gateway-tls", NULL},
@@ -317,6 +319,21 @@ static void report_not_installed(struct cli_session *session,
         cli_check_leftovers(session, f);
 }
 
+static void report_several(struct cli_session *session, const char *namespaces,
+                           struct cli_findings *f)
+{
+    struct cli_api_call lease = {
+        .request.ref = {DC_KUBE_LEASE, DC_CLUSTER_LEASE_NS, DC_CLUSTER_LEASE_NAME, NULL}};
+
+    cli_send_requests(session, &lease, 1);
+    const char *holder = dc_json_text_or_empty(lease.body, "spec.holderIdentity");
+    cli_add_finding(f, CLI_WRONG, "install",
+                    "uninstall all but one; --namespace NAME checks one of them",
+                    "Decant is installed in several namespaces: %s%s%s", namespaces,
+                    holder[0] ? ". The cluster-wide Lease is held by " : "", holder);
+    cli_api_call_done(&lease);
+}
+
 /*
  * Set *ret to Decant's namespace, which the caller frees. If there is no installation or
  * several, add a finding instead. If the user lacks permission to search, assume --namespace or
@@ -338,10 +355,7 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
     else if (!settings->ns && (all.n == 1 || all.search_incomplete))
         *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
-        cli_add_finding(
-            f, CLI_WRONG, "install",
-            "keep only one, because each handles all PVCs; --namespace NAME checks one of them",
-            "Decant is installed in several namespaces: %s", names ? names : "");
+        report_several(session, names ? names : "", f);
     else
         report_not_installed(session, settings, &all, f);
     return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");

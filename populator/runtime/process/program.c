@@ -20,6 +20,7 @@
 #include "rpc/rpc.h"
 #include "runtime/names.h"
 #include "runtime/process/controllers.h"
+#include "runtime/process/hooks.h"
 #include "runtime/process/http.h"
 #include "runtime/process/settings.h"
 
@@ -90,14 +91,17 @@ static int run_on_loop(struct dc_settings *s, const struct dc_controller_entry *
     DC_AUTO(dc_kube_config_done) struct dc_kube_config kubeconfig = {0};
     struct dc_runtime *rt = NULL;
     struct dc_kube *kube = NULL;
+    bool continues = false;
 
     if (dc_kube_config_load(s->kubeconfig, NULL, &kubeconfig, err) != 0)
         return -1;
     s->config.server = kubeconfig.server;
     int rc = dc_kube_new(loop, &kubeconfig, DC_CONTROLLER, &kube, err);
     if (rc == 0)
+        rc = dc_run_hook_steps(s, loop, kube, &continues, err);
+    if (rc == 0 && continues)
         rc = dc_runtime_new(&s->config, loop, kube, &rt, err);
-    if (rc == 0)
+    if (rc == 0 && continues)
         rc = run_controllers(s, rt, entries, stop, err);
     dc_runtime_free(rt);
     dc_kube_free(kube);

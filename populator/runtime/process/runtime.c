@@ -126,6 +126,8 @@ static void end_process(void *arg, const struct dc_err *err)
 static int start_leader(struct dc_runtime *rt, struct dc_err *err)
 {
     const struct dc_leader_spec spec = {
+        .loop = rt->loop,
+        .events = rt->events,
         .server = rt->config->server,
         .ns = rt->config->ns,
         .instance = rt->config->instance,

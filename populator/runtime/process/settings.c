@@ -71,6 +71,12 @@ static const struct dc_opt options[] = {
            "Prepare for uninstalling, then exit: stop all transfers and remove the finalizer "
            "from PVCs that are not populated yet, so that they can be deleted without "
            "Decant. Default: off."),
+    OPTION(keeps_bundles, FLAG, "unless-bundles", NULL,
+           "With --release-claims: fail without changing anything if a CSI driver in another "
+           "namespace runs a bundled agent. Default: off."),
+    OPTION(crd_config_maps, LIST, "update-crds", "CONFIGMAP",
+           "Create or update the CRDs in this ConfigMap of --namespace, then exit. CRDs of a "
+           "later version stay unchanged. May be repeated. Default: none."),
     OPTION(config.upload_url, STRING, "upload-url", "URL",
            "URL at which clients reach decant-gateway, such as https://upload.example.org. "
            "Uploads cannot be used without it. Default: none."),

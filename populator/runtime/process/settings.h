@@ -13,6 +13,8 @@ struct dc_settings {
     struct dc_runtime_config config; /* `server` is set later, from the kubeconfig. */
     struct dc_opt_list disabled;     /* Names of disabled controllers. */
     struct dc_opt_list disabled_features;
+    struct dc_opt_list crd_config_maps;
+    bool keeps_bundles;
     char host[128];
 };
 

@@ -354,14 +354,14 @@ SIM_WRAP(int, bind, int fd, const struct sockaddr *address, socklen_t len)
  * Makes Lease renewals and watch bookmarks rare: a simulated week would have 300,000 of each.
  * tests/unit/kube tests both.
  */
-SIM_WRAP(int, dc_kube_lease_new, struct dc_kube *kube, const struct dc_kube_lease_spec *spec,
-         struct dc_kube_lease **ret, struct dc_err *err)
+SIM_WRAP(struct dc_kube_lease *, dc_kube_lease_new, struct dc_kube *kube,
+         const struct dc_kube_lease_spec *spec)
 {
     struct dc_kube_lease_spec slow = *spec;
 
     slow.duration_ms = 24 * SIM_DAY;
     slow.retry_ms = 7 * SIM_DAY;
-    return __real_dc_kube_lease_new(kube, &slow, ret, err);
+    return __real_dc_kube_lease_new(kube, sim_run.scenario->renews_leases ? spec : &slow);
 }
 
 SIM_WRAP(int, dc_kube_watch_start, struct dc_kube *kube, const struct dc_kube_watch_spec *spec,

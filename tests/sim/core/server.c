@@ -602,6 +602,10 @@ struct sim_reply sim_serve(const struct sim_request *r, const char **ret_dropped
     if (r->verb == DC_KUBE_CREATE && !r->subresource)
         return create_object(r, ret_dropped);
     const json_t *old = sim_get(kind, r->ns, r->name);
+    /* AllowCreateOnUpdate in pkg/registry/coordination/lease/strategy.go */
+    if (!old && kind == DC_KUBE_LEASE && r->verb == DC_KUBE_REPLACE)
+        return sim_may(r, "create") ? create_object(r, ret_dropped)
+                                    : sim_refusal(403, "Forbidden", "may not create a Lease");
     return old ? serve_object(r, old, ret_dropped)
                : refuse_object(404, "NotFound", kind, r->name, "not found");
 }

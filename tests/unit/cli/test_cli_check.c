@@ -139,6 +139,7 @@ static void observe_healthy_cluster(struct cli_observation *s)
     set_response(&s->object[CLI_NS_SYSTEM], json_object());
     set_response(&s->object[CLI_NS_VOLUMES], json_object());
     set_response(&s->object[CLI_LEASE], make_lease("pod-1", 2000));
+    set_response(&s->object[CLI_CLUSTER_LEASE], make_lease("decant-system", 2000));
     set_response(
         &s->object[CLI_DEPLOYMENT],
         parse_json("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
@@ -237,6 +238,7 @@ enum fault {
     LEASE_MISSING,
     LEASE_OLD,
     LEASE_FREE,
+    OTHER_INSTALLATION,
     POD_BROKEN,
     NO_PODS,
     GATEWAY_BROKEN,
@@ -403,6 +405,9 @@ static void break_running(struct cli_observation *s, enum fault what)
     case LEASE_FREE:
         set_response(&s->object[CLI_LEASE], make_lease("", 1000));
         break;
+    case OTHER_INSTALLATION:
+        set_response(&s->object[CLI_CLUSTER_LEASE], make_lease("storage", 1000));
+        break;
     case POD_BROKEN:
         set_response(&s->object[CLI_LEASE], make_lease("", 1000));
         set_response(
@@ -560,6 +565,8 @@ static const struct {
      "Lease decant-system/decant-controller does not exist"},
     {LEASE_OLD, CLI_WRONG, 1, "controller", "pod-1 last renewed it 10 min ago"},
     {LEASE_FREE, CLI_WRONG, 1, "controller", "no controller holds the Lease"},
+    {OTHER_INSTALLATION, CLI_WRONG, 1, "controller",
+     "pod-1 waits, because Decant in namespace storage"},
     {POD_BROKEN, CLI_WRONG, 4, "controller", "pod c-1 is not ready: ImagePullBackOff"},
     {NO_PODS, CLI_NOTE, 3, "controller", "no pods of decant-controller"},
     {GATEWAY_BROKEN, CLI_WRONG, 1, "gateways", "pod g-1 is not ready"},

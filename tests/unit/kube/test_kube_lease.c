@@ -82,12 +82,10 @@ static struct dc_kube_lease *begin_as(const struct t_reply *script, size_t n, bo
                                             .lost = on_lost,
                                             .on_other_leader = on_follows,
                                             .on_error = on_trouble};
-    struct dc_kube_lease *lease = NULL;
-    struct dc_err err = {0};
 
     acquired = lost = follows = released = troubles = 0;
     kube_begin(&fx, script, n);
-    assert_int_equal(dc_kube_lease_new(fx.kube, &spec, &lease, &err), 0);
+    struct dc_kube_lease *lease = dc_kube_lease_new(fx.kube, &spec);
     assert_false(dc_kube_lease_held(lease));
     return lease;
 }
