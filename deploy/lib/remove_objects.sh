@@ -17,6 +17,8 @@ manifests()
     {
         kubectl kustomize "$DEPLOY/overlays/demo"
         echo ---
+        kubectl kustomize "$DEPLOY/cdi/crds"
+        echo ---
         kubectl kustomize "$DEPLOY/cdi"
         echo ---
         kubectl kustomize "$DEPLOY/cdi/virtctl"
@@ -328,4 +330,5 @@ remove_rest()
     remove -n "$SYSTEM" secrets -l "$MADE"
     [[ -n $OTHERS ]] || remove secrets -A -l "$MADE" --field-selector metadata.name=decant-node-tls # of bundles
     remove -n "$SYSTEM" leases.coordination.k8s.io decant-controller
+    [[ -n $OTHERS ]] || remove -n kube-system leases.coordination.k8s.io decant-installation
 }

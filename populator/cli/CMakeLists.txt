@@ -2,6 +2,7 @@
 # Embed the RBAC manifests, so that decant doctor checks the permissions that are actually installed.
 set(manifests ${PROJECT_SOURCE_DIR}/deploy/rbac/controller.yaml
     ${PROJECT_SOURCE_DIR}/deploy/rbac/classes.yaml
+    ${PROJECT_SOURCE_DIR}/deploy/rbac/installation.yaml
     ${PROJECT_SOURCE_DIR}/deploy/rbac/gateway.yaml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manifests})
 set(rbac "")
@@ -15,7 +16,7 @@ file(CONFIGURE OUTPUT rbac.c @ONLY
 
 # Embed the CRDs too. The YAML parser does not support aliases, so doctor compares only the anchored original.
 file(GLOB manifests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/deploy/crds/*.yaml
-    ${PROJECT_SOURCE_DIR}/deploy/helm/decant/charts/cdi/crds/*.yaml
+    ${PROJECT_SOURCE_DIR}/deploy/cdi/crds/*.yaml
     ${PROJECT_SOURCE_DIR}/deploy/vmexport/virtualmachineexports.yaml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manifests})
 set(crds "")

@@ -42,7 +42,7 @@ static void vm_keeps_its_disk(void)
     delete_kind(machine);
 }
 
-/* As by kubectl delete -k deploy/cdi. */
+/* As when a GitOps tool removes deploy/cdi together with its CRDs. */
 static void roles_are_removed_with_the_crd(void)
 {
     const json_t *machine = prepare_machine();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * datavolumes/objects.c - builds a DataVolume's source, PVC, patches and status. The fields are
- * defined in deploy/cdi/datavolumes.yaml and deploy/crds.
+ * defined in deploy/cdi/crds/datavolumes.yaml and deploy/crds.
  */
 #include "datavolumes/objects.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * importcrons/objects.c - builds and names a DataImportCron's polls, images, DataSource and
- * status. Field names are defined in deploy/cdi/dataimportcrons.yaml.
+ * status. Field names are defined in deploy/cdi/crds/dataimportcrons.yaml.
  */
 #include "importcrons/objects.h"
 
@@ -410,7 +410,7 @@ static void put_last_import(json_t *status, const struct dc_ic_observed *o, cons
 
 /*
  * Lists spec fields that have no effect. This CRD preserves unknown fields, but the DataVolume
- * CRD (deploy/cdi/datavolumes.yaml) prunes them.
+ * CRD (deploy/cdi/crds/datavolumes.yaml) prunes them.
  */
 static void list_ignored(const json_t *cron, struct dc_ignored *ret)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * spec/spec.c - derives an Import and a StorageClass from a DataVolume's spec, as defined in
- * deploy/cdi/datavolumes.yaml.
+ * deploy/cdi/crds/datavolumes.yaml.
  */
 #include "spec/spec.h"
 

@@ -7,7 +7,7 @@
  * an annotation. The PVC controller then populates the PVC as usual; see dc_is_translated().
  *
  * This is a separate controller because older installations lack these CRDs. The fields are
- * defined in deploy/cdi/volumesources.yaml and deploy/crds.
+ * defined in deploy/cdi/crds/volumesources.yaml and deploy/crds.
  */
 #include <stdio.h>
 #include <string.h>

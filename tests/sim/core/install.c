@@ -72,6 +72,7 @@ void sim_install(void)
     sim_create("{kind: Namespace, metadata: {name: kube-system}}");
     install_folder("deploy/rbac");
     install_folder("deploy/crds");
+    install_folder("deploy/cdi/crds");
     install_folder("deploy/cdi");
     install_folder("deploy/vmexport");
     install_file("deploy/optional/referencegrant-crd.yaml");

@@ -10,6 +10,7 @@ REPO=$(realpath "${BASH_SOURCE[0]%/*}/../../../..")
 NS=case-${CASE//_/-}-$$
 RESIDENT=${RESIDENT:-$("$REPO/tests/cluster/build" resident)}
 readonly GROUP=populator.cdi.kubevirt.io
+readonly CDI_API=$REPO/tests/cluster/cases/lib/cdi_api
 # shellcheck source-path=SCRIPTDIR source=images.sh
 source "$REPO/tests/cluster/cases/lib/images.sh"
 
@@ -165,7 +166,7 @@ apply() { kubectl apply -f - >/dev/null; }
 install_cdi_api()
 {
     eventually 100 no_crd_terminating
-    kubectl apply -k "$REPO/deploy/cdi" >/dev/null
+    kubectl apply -k "$CDI_API" >/dev/null
     eventually kubectl wait --for=condition=Established crd/{datavolumes,datasources,dataimportcrons,storageprofiles,cdiconfigs,cdis,volume{import,upload,clone}sources}.cdi.kubevirt.io \
         --timeout=60s >/dev/null
     # Wait for the last policy, which only warns.
@@ -174,7 +175,7 @@ install_cdi_api()
     eventually is_denied 'insufficient permissions' '{kind: DataImportCron, metadata: {name: probe}, spec: {schedule: "",
         managedDataSource: probe, template: {spec: {source: {pvc: {name: disk, namespace: kube-system}}, storage: {}}}}'
 }
-no_crd_terminating() { [[ -z $(kubectl get -k "$REPO/deploy/cdi" --ignore-not-found -o 'jsonpath={..deletionTimestamp}') ]]; }
+no_crd_terminating() { [[ -z $(kubectl get -k "$CDI_API" --ignore-not-found -o 'jsonpath={..deletionTimestamp}') ]]; }
 is_denied() { [[ $(kubectl create -n default --dry-run=server -f - <<<"$2, apiVersion: cdi.kubevirt.io/v1beta1}" 2>&1) == *"$1"* ]]; }
 
 # import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines go below spec, indented by two spaces.

@@ -137,7 +137,7 @@ velero_does()
 # The other cases expect the default installation, which lacks these CRDs.
 remove_datavolumes()
 {
-    kubectl delete -k "$REPO/deploy/cdi" --timeout=100s >/dev/null 2>&1
+    kubectl delete -k "$CDI_API" --timeout=100s >/dev/null 2>&1
     cluster stop decant-controller >/dev/null
     cluster start decant-controller >/dev/null
 }
