@@ -18,3 +18,6 @@ dependencies:
   - name: cdi
     version: 0.7.0
     condition: cdi.enabled
+  - name: vmexport
+    version: 0.7.0
+    condition: vmexport.enabled

@@ -2,6 +2,8 @@
 # Without any value the chart gives what "kubectl apply -k deploy/default" gives. An empty value
 # means: as in those manifests. The comment of each value is its row in README.md.
 
+enabled: true # For a parent chart that lists this chart with `condition: decant.enabled`.
+
 image:
   registry: registry.decant.dev # The registry to which you pushed the images of deploy/image/build.
   tag: "" # Tag of these images. Default: the chart's appVersion.
@@ -34,7 +36,7 @@ discoveryGroups:
 
 logLevel: "" # debug, info, warn or error. Default: info.
 
-http_proxy: "" # Proxy for sources with http URLs, as `http://proxy.example.com:3128`, for agents and worker pods.
+http_proxy: "" # Proxy for sources with http URLs, as `http://proxy.example.com:3128`, for agents, worker pods and bundled agents.
 https_proxy: "" # The same for https URLs.
 no_proxy: "" # Hosts and networks to reach without a proxy, as `.svc,.corp.example,10.0.0.0/8`.
 
@@ -48,7 +50,7 @@ keptVolumes:
   namespaceLimit: "" # Total size of the old PVs that restores and moves may keep in one namespace, as `500Gi`; see deploy/docs/tasks/kept-volumes.md. Default: the ResourceQuota, or else 5 PVs for each PVC.
 
 crds:
-  enabled: true # Install the CRDs. Helm neither upgrades nor deletes them.
+  enabled: true # Install and upgrade the CRDs. Helm never deletes them or rolls them back.
 
 # Snapshots, restores, exports and backups. Set `protection.enabled=false` to leave out their CRDs, controllers and
 # roles; see deploy/docs/reference/installation-options.md.

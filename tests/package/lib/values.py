@@ -69,7 +69,7 @@ def main() -> None:
     values = paths(yaml.safe_load(text))
     schema = known(json.loads((chart / "values.schema.json").read_text(encoding="utf-8")))
     # Helm itself hands these to the charts of the kinds.
-    schema -= {"crds.global", "cdi.global", "protection.global"}
+    schema -= {"crds.global", "cdi.global", "protection.global", "vmexport.global"}
     # It must have no default: see Chart.yaml.
     schema = {"protection" if name == "protection.enabled" else name for name in schema}
     bad = [f"{name} has no description" for name, _, said in rows(text) if not said]

@@ -13,6 +13,9 @@ it; so unknown values there are refused only where nobody else could want them.
     {{- end -}}
   {{- end -}}
 {{- end -}}
+{{- if not .Values.enabled -}}
+  {{- fail "enabled=false has no effect unless a parent chart lists this chart with \"condition: decant.enabled\"" -}}
+{{- end -}}
 {{- if eq .Release.Namespace .Values.volumesNamespace -}}
   {{- fail "volumesNamespace is the release's namespace: half-written volumes want one of their own" -}}
 {{- end -}}

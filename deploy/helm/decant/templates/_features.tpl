@@ -11,3 +11,11 @@ DataVolumes, so read access to CDI's kinds stays as long as protection does.
 {{- $feature := dig "metadata" "labels" "populator.cdi.kubevirt.io/feature" "none" .object -}}
 {{- if has $feature (include "decant.disabledFeatures" .root | splitList " ") }}true{{ end -}}
 {{- end -}}
+
+{{/* decant.isForeignCrd: "true" if this result of a lookup is another project's CRD, as in populator/runtime/crd_owner.c. */}}
+{{- define "decant.isForeignCrd" -}}
+{{- $labels := dig "metadata" "labels" dict . -}}
+{{- $ours := has "decant" (values (pick $labels "populator.cdi.kubevirt.io/served-by" "app.kubernetes.io/part-of")) -}}
+{{- $theirs := pick $labels "operator.cdi.kubevirt.io/createVersion" "operator.cdi.kubevirt.io/updateVersion" "cdi.kubevirt.io" "kubevirt.io" -}}
+{{- if and . (or $theirs (not $ours)) }}true{{ end -}}
+{{- end -}}

@@ -11,13 +11,19 @@ made by a hook: see uninstall.yaml.
 {{- end -}}
 
 {{/*
-decant.usedVolumesNamespace: where the controller that runs has its hidden claims; "" when there is none.
+decant.usedVolumesNamespace: the namespace of the installed controller's temporary PVCs, or "" if there is no controller.
+The Deployment is found by its label, because the upgrade may rename it.
 */}}
 {{- define "decant.usedVolumesNamespace" -}}
-{{- $controller := lookup "apps/v1" "Deployment" .Release.Namespace .name -}}
-{{- range dig "spec" "template" "spec" "containers" list $controller -}}
-  {{- range .args }}{{ if hasPrefix "--volumes-namespace=" . }}{{ trimPrefix "--volumes-namespace=" . }}{{ end }}{{ end -}}
+{{- $used := "" -}}
+{{- range (lookup "apps/v1" "Deployment" .Release.Namespace "").items -}}
+  {{- if eq (dig "labels" "app.kubernetes.io/name" "" .metadata) "decant-controller" -}}
+    {{- range (first .spec.template.spec.containers).args -}}
+      {{- if hasPrefix "--volumes-namespace=" . }}{{ $used = trimPrefix "--volumes-namespace=" . }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
+{{- $used -}}
 {{- end -}}
 
 {{/*
@@ -33,12 +39,8 @@ for them until its timeout; now it ends after a minute, with this Job's name.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: decant-uninstall-pod-starts
   namespace: {{ .root.Release.Namespace }}
-  labels: {app.kubernetes.io/part-of: decant}
-  annotations:
-    helm.sh/hook: {{ .events }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- include "decant.hookMetadata" (dict "name" "decant-uninstall-pod-starts" "events" .events) | nindent 2 }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 60
@@ -48,51 +50,20 @@ spec:
     spec: {{- toYaml $pod | nindent 6 }}
 {{- end -}}
 
-{{/* decant.hookPod: the controller's, for a Job; where a controller runs, its image is there already. */}}
-{{- define "decant.hookPod" -}}
-{{- $pod := omit (deepCopy .spec.template.spec) "topologySpreadConstraints" "priorityClassName" "affinity" -}}
-{{- $near := dict "labelSelector" .spec.selector "topologyKey" "kubernetes.io/hostname" -}}
-{{- $_ := set $pod "affinity" (dict "podAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution"
-    (list (dict "weight" 100 "podAffinityTerm" $near)))) -}}
-{{- $_ := set $pod "restartPolicy" "Never" -}}
-{{- $_ := set $pod "containers" (list (omit (index $pod.containers 0) "ports" "startupProbe" "readinessProbe" "livenessProbe")) -}}
-{{- toYaml $pod -}}
-{{- end -}}
-
 {{/*
 decant.releaseJob: a controller that lets go of all claims which are not filled, as a hook.
 (dict "root" . "controller" DEPLOYMENT "name" NAME "events" EVENTS "volumes" NAMESPACE)
 */}}
 {{- define "decant.releaseJob" -}}
-{{- $pod := include "decant.hookPod" .controller | fromYaml -}}
-{{- $_ := set $pod "serviceAccountName" "decant-uninstall" -}}
-{{- $program := index $pod.containers 0 -}}
 {{- $args := list -}}
-{{- range $program.args -}}
+{{- range (index .controller.spec.template.spec.containers 0).args -}}
   {{- if hasPrefix "--volumes-namespace=" . }}{{ $args = append $args (printf "--volumes-namespace=%s" $.volumes) }}
-  {{- else if not (regexMatch "^--(http|lease-seconds)=" .) }}{{ $args = append $args . }}{{ end -}}
+  {{- else if not (regexMatch "^--(http|lease-seconds|bundle-(deny|allow)-address)=" .) }}{{ $args = append $args . }}{{ end -}}
 {{- end -}}
 {{- /* So long no other controller begins anew: Helm deletes them meanwhile, or replaces them, which takes longer. */ -}}
 {{- $lease := eq .name "decant-move" | ternary 60 30 -}}
-{{- $_ := set $program "args" (concat $args (list "--release-claims" (printf "--lease-seconds=%d" $lease))) -}}
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: {{ .name }}
-  namespace: {{ .root.Release.Namespace }}
-  labels: {app.kubernetes.io/part-of: decant}
-  annotations:
-    helm.sh/hook: {{ .events }}
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
-spec:
-  backoffLimit: 0
-  template:
-    metadata:
-      labels:
-        # The agents' NetworkPolicy lets controllers in.
-        app.kubernetes.io/name: decant-controller
-        app.kubernetes.io/part-of: decant
-    spec: {{- toYaml $pod | nindent 6 }}
+{{- $args = concat $args (list "--release-claims" (printf "--lease-seconds=%d" $lease)) -}}
+{{- /* Whoever uninstalls a parent chart may not know that other drivers rely on this part of it. */ -}}
+{{- if and (eq .events "pre-delete") (not .root.Chart.IsRoot) }}{{ $args = append $args "--unless-bundles" }}{{ end -}}
+{{- include "decant.hookJob" (dict "root" .root "controller" .controller "name" .name "events" .events "account" "decant-uninstall" "args" $args) -}}
 {{- end -}}

@@ -75,6 +75,11 @@ decant.arguments: the program's options, in JSON.
   {{- range .sharedNamespaces }}{{ $args = append $args (printf "--cache-shared-namespace=%s" .) }}{{ end -}}
 {{- end -}}
 {{- with $root.Values.logLevel }}{{ $args = append $args (printf "--log-level=%s" .) }}{{ end -}}
+{{- $previous := "" -}}
+{{- range .values.extraArgs -}}
+  {{- if not (or (hasPrefix "--" .) (regexMatch "^--[^=]+$" $previous)) }}{{ fail (printf "extraArgs: %s is neither an option nor the value of one" .) }}{{ end -}}
+  {{- $previous = . -}}
+{{- end -}}
 {{- concat $args .values.extraArgs | toJson -}}
 {{- end -}}
 

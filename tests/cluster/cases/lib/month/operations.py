@@ -94,7 +94,6 @@ class Operations(User):
 
     def upgrade(self, _):
         """Follows deploy/docs/tasks/upgrade.md and the upgrade notes."""
-        self.kubectl("apply", "-k", REPO / "deploy/crds")
         self.apply_chart(REPO)
         self.program = REPO / "build/bin/decant"
 

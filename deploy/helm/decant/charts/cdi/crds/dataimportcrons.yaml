@@ -9,6 +9,9 @@ kind: CustomResourceDefinition
 metadata:
   name: dataimportcrons.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names:

@@ -9,6 +9,9 @@ kind: CustomResourceDefinition
 metadata:
   name: storageprofiles.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: StorageProfile, listKind: StorageProfileList, plural: storageprofiles, singular: storageprofile}
@@ -102,6 +105,9 @@ kind: CustomResourceDefinition
 metadata:
   name: cdiconfigs.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: CDIConfig, listKind: CDIConfigList, plural: cdiconfigs, singular: cdiconfig}
@@ -148,6 +154,9 @@ kind: CustomResourceDefinition
 metadata:
   name: cdis.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: CDI, listKind: CDIList, plural: cdis, singular: cdi}

@@ -6,6 +6,9 @@ kind: CustomResourceDefinition
 metadata:
   name: volumeimportsources.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: VolumeImportSource, listKind: VolumeImportSourceList, plural: volumeimportsources, singular: volumeimportsource}
@@ -106,6 +109,9 @@ kind: CustomResourceDefinition
 metadata:
   name: volumeuploadsources.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: VolumeUploadSource, listKind: VolumeUploadSourceList, plural: volumeuploadsources, singular: volumeuploadsource}
@@ -142,6 +148,9 @@ kind: CustomResourceDefinition
 metadata:
   name: volumeclonesources.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/served-by: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: cdi.kubevirt.io
   names: {kind: VolumeCloneSource, listKind: VolumeCloneSourceList, plural: volumeclonesources, singular: volumeclonesource}

@@ -5,6 +5,9 @@ kind: CustomResourceDefinition
 metadata:
   name: clones.populator.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: populator.cdi.kubevirt.io
   names:

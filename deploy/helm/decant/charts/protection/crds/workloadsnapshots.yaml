@@ -5,6 +5,9 @@ kind: CustomResourceDefinition
 metadata:
   name: workloadsnapshots.protection.decant.dev
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: protection.decant.dev
   names:
