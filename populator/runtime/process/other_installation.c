@@ -19,9 +19,10 @@
 static void finish(struct dc_installation_search *s, const char *other,
                    const struct dc_err *err)
 {
-    dc_autojson json_t *owns_other = dc_steal(s->candidates);
+    json_t *candidates = dc_steal(s->candidates); /* Contains `other`. */
 
     s->done(s, other, err);
+    json_decref(candidates);
 }
 
 static void send_request(struct dc_installation_search *s, struct dc_kube_request r,
