@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "kube/object_store.h"
 
@@ -33,28 +34,21 @@ struct dc_kube_cache {
     bool versions_invalid;
 };
 
-int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
-                      const struct dc_kube_cache_events *events, struct dc_kube_cache **ret,
-                      struct dc_err *err)
+struct dc_kube_cache *dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
+                                        const struct dc_kube_cache_events *events)
 {
     const struct dc_kube_resource *resource = dc_kube_resource(kind);
-    struct dc_kube_cache *cache = calloc(1, sizeof *cache);
+    struct dc_kube_cache *cache = dc_xcalloc(1, sizeof *cache);
 
-    if (!cache)
-        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     cache->trim = trim;
     cache->events = *events;
-    if (dc_kube_store_init(&cache->store, resource->api_version, resource->kind, err) != 0) {
-        free(cache);
-        return -1;
-    }
-    *ret = cache;
-    return 0;
+    dc_kube_store_init(&cache->store, resource->api_version, resource->kind);
+    return cache;
 }
 
-int dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm, struct dc_err *err)
+void dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm)
 {
-    return dc_kube_store_pack(&cache->store, warm, err);
+    dc_kube_store_pack(&cache->store, warm);
 }
 
 void dc_kube_cache_keep_unpacked(struct dc_kube_cache *cache,
@@ -314,10 +308,11 @@ bool dc_kube_cache_mark_deleted(struct dc_kube_cache *cache, const char *uid)
     DC_AUTO(dc_kube_item_drop_at) struct dc_kube_item *old = NULL;
     struct dc_kube_item *there = dc_kube_store_find_uid(&cache->store, uid);
 
+    if (!there)
+        return false;
     if (!cache->tombstones)
         cache->tombstones = json_object();
-    if (!there || json_object_set_new(cache->tombstones, uid, json_true()) != 0)
-        return false;
+    dc_json_put(cache->tombstones, uid, json_true());
     old = detach_item(cache, there);
     notify_change(cache, DC_KUBE_DELETED, old, NULL);
     return true;
@@ -377,9 +372,8 @@ int dc_kube_cache_list_change(struct dc_kube_cache *cache, json_t *object, bool 
         return -1;
     if (!cache->changed_during_list)
         cache->changed_during_list = json_object();
-    if (!dc_json_put(cache->changed_during_list, dc_json_text_or_empty(object, "metadata.uid"),
-                     json_boolean(deleted)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
+    dc_json_put(cache->changed_during_list, dc_json_text_or_empty(object, "metadata.uid"),
+                json_boolean(deleted));
     if (there && same_uid(there, object))
         there->listed = deleted ? 0 : cache->list_number;
     if (deleted || (there && is_newer(there, object) && !cache->versions_invalid))

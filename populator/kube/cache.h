@@ -79,15 +79,13 @@ struct dc_kube_cache_events {
  * Create a cache. `trim`, if not NULL, removes unneeded fields from each object; see
  * kube/watch.h. *events is copied.
  */
-int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
-                      const struct dc_kube_cache_events *events, struct dc_kube_cache **ret,
-                      struct dc_err *err);
+struct dc_kube_cache *dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
+                                        const struct dc_kube_cache_events *events);
 /*
  * Store objects as text, and keep only the last `warm` (at least 4) parsed objects. A borrowed
- * object is valid until it is evicted from those. Call while the cache is empty. Fails with
- * DC_NO_MEMORY.
+ * object is valid until it is evicted from those. Call while the cache is empty.
  */
-int dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm, struct dc_err *err);
+void dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm);
 /*
  * Exempt objects from being stored as text if they are read too often to parse them each time.
  */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "kube/config.h"
 
@@ -29,13 +29,11 @@ static bool has_content(const char *path)
 static int load_from_path_list(const char *list, const char *context,
                                struct dc_kube_config *ret, bool *ret_found, struct dc_err *err)
 {
-    dc_autofree char *copy = strdup(list);
+    dc_autofree char *copy = dc_xstrdup(list);
     const char *found[FILES_MAX];
     char *rest = copy;
     size_t n = 0;
 
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "KUBECONFIG");
     for (char *path = strsep(&rest, ":"); path; path = strsep(&rest, ":")) {
         if (!*path || !has_content(path))
             continue;
@@ -52,9 +50,9 @@ static int load_from_home(const char *context, struct dc_kube_config *ret, bool 
                           struct dc_err *err)
 {
     const char *home = getenv("HOME");
-    dc_autofree char *file = dc_asprintf("%s/.kube/config", home ? home : "");
+    dc_autofree char *file = dc_xasprintf("%s/.kube/config", home ? home : "");
 
-    *ret_found = file && home && has_content(file);
+    *ret_found = home && has_content(file);
     return *ret_found ? dc_kube_config_file(file, context, ret, err) : 0;
 }
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
@@ -83,14 +84,10 @@ bool dc_kube_has_audience(const struct dc_kube *kube, const char *audience)
 int dc_kube_new(struct dc_loop *loop, const struct dc_kube_config *config, const char *name,
                 struct dc_kube **ret, struct dc_err *err)
 {
-    struct dc_kube *kube = calloc(1, sizeof *kube);
+    struct dc_kube *kube = dc_xcalloc(1, sizeof *kube);
 
-    if (!kube)
-        return dc_fail(err, DC_NO_MEMORY, 0, "Kubernetes client");
-    kube->name = strdup(name);
-    if (!kube->name)
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "Kubernetes client");
-    if (!kube->name || dc_kube_transport_init(&kube->transport, loop, config, name, err) != 0) {
+    kube->name = dc_xstrdup(name);
+    if (dc_kube_transport_init(&kube->transport, loop, config, name, err) != 0) {
         dc_kube_free(kube);
         return -1;
     }
@@ -324,8 +321,7 @@ static void http_done(void *arg, int status, const struct dc_err *err)
         return;
     }
     if (call->reply.failed) {
-        (void)dc_fail(&large, DC_UNAVAILABLE, 0,
-                      "the response is larger than %llu MiB, or memory ran out",
+        (void)dc_fail(&large, DC_UNAVAILABLE, 0, "the response is larger than %llu MiB",
                       REPLY_MAX / DC_MIB);
         call_finish_unknown(call, status, &large);
         return;
@@ -408,22 +404,19 @@ static void timer_fired(struct dc_loop_timer *t)
 
 /* --- Starting a request --- */
 
-static int copy_text(const char *s, char **ret, struct dc_err *err)
+static char *copy_text(const char *s)
 {
-    if (!s)
-        return 0;
-    *ret = strdup(s);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
+    return s ? dc_xstrdup(s) : NULL;
 }
 
 static int build_call(struct dc_kube_call *call, const struct dc_kube_request *r,
                       struct dc_err *err)
 {
-    if (dc_kube_wire_build(r, call->kube->name, &call->wire, err) != 0 ||
-        copy_text(r->ref.ns, &call->ns, err) != 0 ||
-        copy_text(r->ref.name, &call->name, err) != 0 ||
-        copy_text(r->ref.subresource, &call->subresource, err) != 0)
+    if (dc_kube_wire_build(r, call->kube->name, &call->wire, err) != 0)
         return -1;
+    call->ns = copy_text(r->ref.ns);
+    call->name = copy_text(r->ref.name);
+    call->subresource = copy_text(r->ref.subresource);
     if (r->reader)
         call->items = (struct dc_kube_items){.reader = *r->reader, .item = DC_BUF(REPLY_MAX)};
     call->keeps_managed_fields = dc_kube_keeps_managed_fields(r);
@@ -440,10 +433,8 @@ int dc_kube_start(struct dc_kube *kube, const struct dc_kube_request *request,
                   struct dc_err *err)
 {
     uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : CALL_TIMEOUT_MS;
-    DC_AUTO(call_free_at) struct dc_kube_call *call = calloc(1, sizeof *call);
+    DC_AUTO(call_free_at) struct dc_kube_call *call = dc_xcalloc(1, sizeof *call);
 
-    if (!call)
-        return dc_fail(err, DC_NO_MEMORY, 0, "request");
     call->kube = kube;
     call->reply = DC_BUF(REPLY_MAX);
     call->done = done;

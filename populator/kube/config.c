@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/required_memory.h"
 #include "base/system/small_file.h"
-#include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "kube/credential_refresh.h"
@@ -34,11 +34,9 @@ void dc_kube_config_done(struct dc_kube_config *config)
 
 static int read_pod_namespace(const char *dir, char **ret, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/namespace", dir);
+    dc_autofree char *path = dc_xasprintf("%s/namespace", dir);
     size_t len = 0;
 
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "service account");
     if (dc_small_file_read(path, NAMESPACE_MAX_BYTES, ret, &len, err) != 0)
         return -1;
     (*ret)[strcspn(*ret, " \t\r\n")] = '\0';
@@ -63,11 +61,10 @@ int dc_kube_config_in_cluster(const char *host, const char *port, const char *di
             err, DC_NOT_FOUND, 0,
             "not in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set");
     /* An IPv6 address needs brackets in a URL. */
-    c.server = dc_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
-    c.ca_file = dc_asprintf("%s/ca.crt", dir);
-    c.token_file = dc_asprintf("%s/token", dir);
-    if (!c.server || !c.ca_file || !c.token_file)
-        return dc_fail(err, DC_NO_MEMORY, 0, "service account");
+    c.server =
+        dc_xasprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
+    c.ca_file = dc_xasprintf("%s/ca.crt", dir);
+    c.token_file = dc_xasprintf("%s/token", dir);
     if (check_readable(c.token_file, err) != 0 || check_readable(c.ca_file, err) != 0 ||
         read_pod_namespace(dir, &c.ns, err) != 0)
         return -1;

@@ -8,6 +8,7 @@
 
 #include "base/num.h"
 #include "base/system/credential_helper.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 
@@ -29,18 +30,14 @@ static void string_list_done(struct string_list *w)
     free(w->word);
 }
 
-static int string_list_new(size_t max, struct string_list *ret, struct dc_err *err)
+static void string_list_init(struct string_list *w, size_t max)
 {
-    ret->word = calloc(max + 1, sizeof *ret->word);
-    return ret->word ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
+    w->word = dc_xcalloc(max + 1, sizeof *w->word);
 }
 
-static int string_list_append(struct string_list *w, char *word, struct dc_err *err)
+static void string_list_append(struct string_list *w, char *word)
 {
-    if (!word)
-        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
     w->word[w->n++] = word;
-    return 0;
 }
 
 /*
@@ -58,18 +55,15 @@ static int make_args(const char *dir, const json_t *exec, struct string_list *re
     if (!command[0] || json_array_size(args) > WORDS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected a command and at most %d args",
                        WORDS_MAX);
-    if (string_list_new(WORDS_MAX + 1, ret, err) != 0 ||
-        string_list_append(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command),
-                           err) != 0)
-        return -1;
+    string_list_init(ret, WORDS_MAX + 1);
+    string_list_append(ret, beside ? dc_xasprintf("%s/%s", dir, command) : dc_xstrdup(command));
     json_array_foreach (args, i, item) {
         const char *text = json_string_value(item);
 
         if (!text)
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "exec: args must be strings; put them in quotes");
-        if (string_list_append(ret, strdup(text), err) != 0)
-            return -1;
+        string_list_append(ret, dc_xstrdup(text));
     }
     return 0;
 }
@@ -121,15 +115,15 @@ static char *make_exec_info(const json_t *exec, const json_t *cluster, bool inte
         json_pack("{ss ss s{sb}}", "apiVersion", dc_json_text_or_empty(exec, "apiVersion"),
                   "kind", "ExecCredential", "spec", "interactive", interactive);
 
-    for (size_t i = 0; about && i < DC_LEN(keys); i++)
+    for (size_t i = 0; i < DC_LEN(keys); i++)
         if (json_object_get(cluster, keys[i]))
             (void)json_object_set(about, keys[i], json_object_get(cluster, keys[i]));
-    if (about && find_config(cluster))
+    if (find_config(cluster))
         (void)json_object_set(about, "config", find_config(cluster));
-    if (info && about && dc_json_bool(exec, "provideClusterInfo"))
+    if (dc_json_bool(exec, "provideClusterInfo"))
         (void)json_object_set(json_object_get(info, "spec"), "cluster", about);
-    dc_autofree char *text = info ? dc_json_text(info) : NULL;
-    return text ? dc_asprintf("KUBERNETES_EXEC_INFO=%s", text) : NULL;
+    dc_autofree char *text = dc_json_text(info);
+    return dc_xasprintf("KUBERNETES_EXEC_INFO=%s", text);
 }
 
 /*
@@ -157,33 +151,25 @@ static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
     if (json_array_size(env) > WORDS_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: expected at most %d entries in env",
                        WORDS_MAX);
-    if (string_list_new(own + WORDS_MAX + 1, ret, err) != 0)
-        return -1;
-    if (string_list_append(ret, make_exec_info(exec, cluster, interactive), err) != 0)
-        return -1;
+    string_list_init(ret, own + WORDS_MAX + 1);
+    string_list_append(ret, make_exec_info(exec, cluster, interactive));
     json_array_foreach (env, i, item)
-        if (string_list_append(ret,
-                               dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
-                                           dc_json_text_or_empty(item, "value")),
-                               err) != 0)
-            return -1;
+        string_list_append(ret, dc_xasprintf("%s=%s", dc_json_text_or_empty(item, "name"),
+                                             dc_json_text_or_empty(item, "value")));
     for (i = 0; i < own; i++)
-        if (!has_variable(ret, environ[i]) &&
-            string_list_append(ret, strdup(environ[i]), err) != 0)
-            return -1;
+        if (!has_variable(ret, environ[i]))
+            string_list_append(ret, dc_xstrdup(environ[i]));
     return 0;
 }
 
 /* --- Parsing the plugin's output --- */
 
-static int copy_member(const json_t *status, const char *key, char **ret, struct dc_err *err)
+static void copy_member(const json_t *status, const char *key, char **ret)
 {
     const char *text = dc_json_text_or_empty(status, key);
 
-    if (!text[0])
-        return 0;
-    *ret = strdup(text);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
+    if (text[0])
+        *ret = dc_xstrdup(text);
 }
 
 static int parse_credentials(const json_t *exec, const json_t *answer,
@@ -196,10 +182,9 @@ static int parse_credentials(const json_t *exec, const json_t *answer,
         strcmp(version, dc_json_text_or_empty(exec, "apiVersion")) != 0)
         return dc_fail(err, DC_CORRUPT, 0, "its output is not an ExecCredential of %s",
                        dc_json_text_or_empty(exec, "apiVersion"));
-    if (copy_member(status, "token", &ret->token, err) != 0 ||
-        copy_member(status, "clientCertificateData", &ret->cert_pem, err) != 0 ||
-        copy_member(status, "clientKeyData", &ret->key_pem, err) != 0)
-        return -1;
+    copy_member(status, "token", &ret->token);
+    copy_member(status, "clientCertificateData", &ret->cert_pem);
+    copy_member(status, "clientKeyData", &ret->key_pem);
     if (!ret->cert_pem != !ret->key_pem)
         return dc_fail(err, DC_CORRUPT, 0,
                        "its output must contain both a certificate and a key, or neither");

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "kube/credential_plugin.h"
@@ -45,16 +46,12 @@ void dc_kube_plugin_free(struct dc_kube_plugin *p)
 int dc_kube_plugin_new(const char *dir, const json_t *exec, const json_t *cluster,
                        struct dc_kube_config *ret, struct dc_err *err)
 {
-    struct dc_kube_plugin *p = calloc(1, sizeof *p);
+    struct dc_kube_plugin *p = dc_xcalloc(1, sizeof *p);
 
-    if (!p)
-        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
     ret->plugin = p;
-    p->dir = strdup(dir);
+    p->dir = dc_xstrdup(dir);
     p->exec = json_deep_copy(exec);
     p->cluster = json_deep_copy(cluster);
-    if (!p->dir || !p->exec || !p->cluster)
-        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
     if (dc_kube_run_credential_plugin(dir, exec, cluster, ret, err) != 0)
         return -1;
     p->expires_ms = ret->expires_ms;

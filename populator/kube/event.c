@@ -14,7 +14,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "kube/transport.h"
@@ -77,14 +77,12 @@ void dc_kube_events_free(struct dc_kube_events *e)
 
 static void timer_fired(struct dc_loop_timer *t);
 
-int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *spec,
-                       struct dc_kube_events **ret, struct dc_err *err)
+struct dc_kube_events *dc_kube_events_new(struct dc_kube *kube,
+                                          const struct dc_kube_events_spec *spec)
 {
     size_t n = spec->remembered ? spec->remembered : REMEMBERED;
-    struct dc_kube_events *e = calloc(1, sizeof *e + n * sizeof e->slots[0]);
+    struct dc_kube_events *e = dc_xcalloc(1, sizeof *e + n * sizeof e->slots[0]);
 
-    if (!e)
-        return dc_fail(err, DC_NO_MEMORY, 0, "recorder of Events");
     e->kube = kube;
     e->loop = dc_kube_transport_of(kube)->loop;
     e->timer.fire = timer_fired;
@@ -93,41 +91,33 @@ int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *s
         DC_NS_PER_MS;
     e->failed = spec->failed;
     e->arg = spec->arg;
-    e->component = strdup(spec->component);
-    e->instance = strdup(spec->instance);
+    e->component = dc_xstrdup(spec->component);
+    e->instance = dc_xstrdup(spec->instance);
     e->n = n;
     for (size_t i = 0; i < n; i++)
         e->slots[i].events = e;
-    if (!e->component || !e->instance) {
-        dc_kube_events_free(e);
-        return dc_fail(err, DC_NO_MEMORY, 0, "recorder of Events");
-    }
-    *ret = e;
-    return 0;
+    return e;
 }
 
 /* --- Sending --- */
 
-/*
- * Return a copy of the message, truncated at a UTF-8 character boundary, or NULL if out of
- * memory.
- */
+/* Return a copy of the message, truncated at a UTF-8 character boundary. */
 static char *truncate_message(const char *message)
 {
     size_t len = strnlen(message, DC_KUBE_EVENT_MESSAGE + 1);
 
     if (len <= DC_KUBE_EVENT_MESSAGE)
-        return strdup(message);
+        return dc_xstrdup(message);
     len = DC_KUBE_EVENT_MESSAGE - strlen("...");
     while (len > 0 && ((unsigned char)message[len] & 0xc0) == 0x80)
         len--;
-    return dc_asprintf("%.*s...", (int)len, message);
+    return dc_xasprintf("%.*s...", (int)len, message);
 }
 
 json_t *dc_kube_message_to_json(const char *message)
 {
     json_t *j = json_string(message);
-    dc_autofree char *ascii = j ? NULL : strdup(message);
+    dc_autofree char *ascii = j ? NULL : dc_xstrdup(message);
 
     for (char *p = ascii; p && *p; p++)
         *p = (unsigned char)*p >= 0x80 ? '?' : *p;
@@ -183,8 +173,6 @@ static int send_event_count(struct event_slot *s, struct dc_err *err)
     dc_autojson json_t *body =
         json_pack("{s:i, s:s, s:o}", "count", (int)s->count, "lastTimestamp", last, "message",
                   dc_kube_message_to_json(s->message));
-    if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "Event");
     return slot_send(s, DC_KUBE_MERGE_PATCH, body, err);
 }
 
@@ -238,8 +226,8 @@ static char *format_event_name(struct dc_kube_events *e, const char *name, int64
 
     while (len > 0 && (name[len - 1] == '.' || name[len - 1] == '-'))
         len--;
-    return dc_asprintf("%.*s.%" PRIx64, (int)len, name,
-                       (uint64_t)wall_ms * 1000000 + e->serial++ % 1000000);
+    return dc_xasprintf("%.*s.%" PRIx64, (int)len, name,
+                        (uint64_t)wall_ms * 1000000 + e->serial++ % 1000000);
 }
 
 static json_t *build_object_reference(const json_t *object)
@@ -320,13 +308,12 @@ static int make_event(struct event_slot *s, uint64_t hash, const json_t *object,
      * Events on cluster-scoped objects belong in "default" (Event validation, Kubernetes
      * v1.36).
      */
-    s->ns = strdup(ns ? ns : "default");
+    s->ns = dc_xstrdup(ns ? ns : "default");
     s->message = truncate_message(message);
     s->name = format_event_name(s->events, dc_json_str(object, "metadata.name"), s->last_ms);
-    dc_autojson json_t *body =
-        s->ns && s->name && s->message ? build_event(s, object, type, reason) : NULL;
+    dc_autojson json_t *body = build_event(s, object, type, reason);
     if (!body)
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "Event %s", reason);
+        (void)dc_fail(err, DC_BAD_INPUT, 0, "Event %s: a field is not valid UTF-8", reason);
     if (!body || slot_send(s, DC_KUBE_CREATE, body, err) != 0) {
         slot_clear(s);
         return -1;
@@ -346,11 +333,8 @@ int dc_kube_record_event(struct dc_kube_events *e, const json_t *object,
     if (s && s->hash == hash) {
         s->count++;
         s->last_ms = dc_clock_wall_ms();
-        char *latest = truncate_message(message);
-        if (latest) {
-            free(s->message);
-            s->message = latest;
-        }
+        free(s->message);
+        s->message = truncate_message(message);
         if (!s->call && !e->timer.armed) {
             uint64_t ago = dc_clock_ns() - s->sent_ns;
             dc_loop_timer_arm(e->loop, &e->timer,

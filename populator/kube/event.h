@@ -39,8 +39,8 @@ struct dc_kube_events_spec {
 };
 
 /* Create an Event recorder. `kube` must outlive it. Strings are copied. */
-int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *spec,
-                       struct dc_kube_events **ret, struct dc_err *err);
+struct dc_kube_events *dc_kube_events_new(struct dc_kube *kube,
+                                          const struct dc_kube_events_spec *spec);
 /* Free the recorder, which may be NULL. Unsent Events are dropped. */
 void dc_kube_events_free(struct dc_kube_events *events);
 
@@ -49,8 +49,8 @@ void dc_kube_events_free(struct dc_kube_events *events);
  * objects have. `reason` is CamelCase and shorter than DC_KUBE_EVENT_REASON. Invalid UTF-8 in
  * `message` is replaced.
  *
- * Fails with DC_BAD_INPUT for an unusable object or reason, DC_BUSY if too many Events are in
- * flight, or DC_NO_MEMORY. Callers may ignore all three.
+ * Fails with DC_BAD_INPUT for an unusable object or reason, or DC_BUSY if too many Events are
+ * in flight. Callers may ignore both.
  */
 int dc_kube_record_event(struct dc_kube_events *events, const json_t *object,
                          enum dc_kube_event_type type, const char *reason, const char *message,

@@ -58,7 +58,7 @@ int dc_kube_get_text(struct dc_kube *kube, const char *path, const bool *cancell
     if (r.request)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (!dc_buf_adds(ret, ""))
-        return dc_fail(err, DC_NO_MEMORY, 0, "the response is too large");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the response is too large");
     if (r.status != 200)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the API server returned %d: %s", r.status,
                        ret->data ? ret->data : "");

@@ -8,10 +8,10 @@
  */
 #include "kube/json_compression.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 
 #define FIRST_BYTES  "\1\2\3\4\5\6"
 #define OWN_BYTES    "\21\22\23"
@@ -54,7 +54,6 @@ static size_t find_code(struct dc_kube_text_codes *c, const char *string, size_t
         json_array_append_new(c->strings, json_stringn(string, len)) != 0)
         return CODES;
     c->n_values += is_value;
-    /* If this fails, the string just gets a second code later. */
     (void)json_object_setn_new(c->codes, string, len, json_integer((json_int_t)next));
     return next;
 }
@@ -147,9 +146,8 @@ static size_t expand_codes(const struct dc_kube_text_codes *c,
 char *dc_kube_text_decode(const struct dc_kube_text_codes *c,
                           const struct dc_kube_own_values *own, const char *text)
 {
-    char *whole = malloc(expand_codes(c, own, text, NULL) + 1);
+    char *whole = dc_xmalloc(expand_codes(c, own, text, NULL) + 1);
 
-    if (whole)
-        whole[expand_codes(c, own, text, whole)] = '\0';
+    whole[expand_codes(c, own, text, whole)] = '\0';
     return whole;
 }

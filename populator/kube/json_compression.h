@@ -25,15 +25,9 @@ struct dc_kube_own_values {
 };
 
 void dc_kube_text_codes_done(struct dc_kube_text_codes *c);
-/*
- * Compress `text`, the output of dc_json_text(), in place. If memory runs out, it is only
- * compressed less.
- */
+/* Compress `text`, the output of dc_json_text(), in place. */
 void dc_kube_text_encode(struct dc_kube_text_codes *c, const struct dc_kube_own_values *own,
                          char *text);
-/*
- * Return the decompressed text, which the caller frees, or NULL if out of memory. `own` must be
- * the same as for encoding.
- */
+/* Return the decompressed text, which the caller frees. `own` must be as for encoding. */
 char *dc_kube_text_decode(const struct dc_kube_text_codes *c,
                           const struct dc_kube_own_values *own, const char *text);

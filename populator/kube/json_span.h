@@ -33,5 +33,5 @@ bool dc_span_next(struct dc_json_span array, struct dc_json_span *item);
 /* Whether the value is the string `text`, which must not need escaping. */
 bool dc_span_is(struct dc_json_span value, const char *text);
 bool dc_span_is_true(struct dc_json_span value);
-/* Parse the value. Returns NULL if it is missing or invalid, or if out of memory. */
+/* Parse the value. Returns NULL if it is missing or invalid. */
 json_t *dc_span_parse(struct dc_json_span value);

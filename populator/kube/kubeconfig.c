@@ -6,12 +6,11 @@
  * run. Unsupported settings are rejected, because ignoring them could mean acting under the
  * wrong identity.
  */
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/system/small_file.h"
 #include "base/text/base64.h"
-#include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/config.h"
 #include "kube/credential_refresh.h"
@@ -88,10 +87,9 @@ static int copy_text(const json_t *map, const char *key, char **ret, struct dc_e
 
     if (get_optional_string(map, key, &s, err) != 0)
         return -1;
-    if (!s)
-        return 0;
-    *ret = strdup(s);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+    if (s)
+        *ret = dc_xstrdup(s);
+    return 0;
 }
 
 /* Copy a path field, resolving it against the kubeconfig's directory. */
@@ -101,10 +99,10 @@ static int copy_path(const json_t *map, const char *key, char **ret, struct dc_e
 
     if (get_optional_string(map, key, &s, err) != 0)
         return -1;
-    if (!s)
-        return 0;
-    *ret = s[0] == '/' || !directory[0] ? strdup(s) : dc_asprintf("%s/%s", directory, s);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+    if (s)
+        *ret =
+            s[0] == '/' || !directory[0] ? dc_xstrdup(s) : dc_xasprintf("%s/%s", directory, s);
+    return 0;
 }
 
 /*
@@ -114,11 +112,9 @@ static int copy_path(const json_t *map, const char *key, char **ret, struct dc_e
 static int copy_pem(const json_t *map, const char *key, char **ret_file, char **ret_pem,
                     struct dc_err *err)
 {
-    dc_autofree char *data_key = dc_asprintf("%s-data", key);
+    dc_autofree char *data_key = dc_xasprintf("%s-data", key);
     const char *data = NULL;
 
-    if (!data_key)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
     if (get_optional_string(map, data_key, &data, err) != 0)
         return -1;
     if (!data)
@@ -167,10 +163,8 @@ static int embed_ca(json_t *cluster, const struct dc_kube_config *c, struct dc_e
         return 0;
     if (dc_small_file_read(c->ca_file, CA_MAX_BYTES, &pem, &len, err) != 0)
         return dc_wrap(err, "certificate-authority");
-    dc_autofree char *coded = dc_base64_encode(pem, len);
-    if (!coded ||
-        json_object_set_new(cluster, "certificate-authority-data", json_string(coded)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+    dc_autofree char *coded = dc_xcheck(dc_base64_encode(pem, len));
+    dc_json_put(cluster, "certificate-authority-data", json_string(coded));
     return 0;
 }
 
@@ -235,9 +229,7 @@ static int read_context(const struct kubeconfig *k, const char *name, struct dc_
         copy_text(context, "namespace", &c->ns, err) != 0)
         return dc_wrap(err, "context \"%s\"", name);
     if (!c->ns)
-        c->ns = strdup("default");
-    if (!c->ns)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+        c->ns = dc_xstrdup("default");
     if (read_cluster(k, cluster ? cluster : "", c, err) != 0)
         return -1;
     return user ? read_user(k, user, cluster ? cluster : "", c, err) : 0;
@@ -258,10 +250,10 @@ static int add_entries(json_t *all, const json_t *file, const char *list, const 
     json_array_foreach (items, i, item) {
         json_t *value = json_object_get(item, member);
 
-        if ((json_is_object(value) &&
-             json_object_set_new(value, DIRECTORY, json_string(directory)) != 0) ||
-            json_array_append(into, item) != 0)
-            return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+        if (json_is_object(value) && !dc_json_put(value, DIRECTORY, json_string(directory)))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "the path of the kubeconfig's directory is not valid UTF-8");
+        json_array_append(into, item);
     }
     return 0;
 }
@@ -269,11 +261,9 @@ static int add_entries(json_t *all, const json_t *file, const char *list, const 
 static int add_file(json_t *all, const char *path, struct dc_err *err)
 {
     const char *slash = strrchr(path, '/'), *current = NULL;
-    dc_autofree char *directory = strndup(path, slash ? (size_t)(slash - path) : 0);
+    dc_autofree char *directory = dc_xstrndup(path, slash ? (size_t)(slash - path) : 0);
     dc_autojson json_t *tree = NULL;
 
-    if (!directory)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
     if (dc_yaml_file(path, &tree, err) != 0)
         return -1;
     if (!json_is_object(tree) ||
@@ -282,9 +272,8 @@ static int add_file(json_t *all, const char *path, struct dc_err *err)
                        path);
     if (get_optional_string(tree, "current-context", &current, err) != 0)
         return dc_wrap(err, "%s", path);
-    if (current && !json_object_get(all, "current-context") &&
-        json_object_set_new(all, "current-context", json_string(current)) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
+    if (current && !json_object_get(all, "current-context"))
+        dc_json_put(all, "current-context", json_string(current));
     return add_entries(all, tree, "clusters", "cluster", directory, err) != 0 ||
                    add_entries(all, tree, "users", "user", directory, err) != 0 ||
                    add_entries(all, tree, "contexts", "context", directory, err) != 0
@@ -299,8 +288,6 @@ int dc_kube_config_files(const char *const *paths, size_t n, const char *context
     dc_autojson json_t *all = json_pack("{s[] s[] s[]}", "clusters", "users", "contexts");
     const struct kubeconfig k = {.tree = all};
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
     for (size_t i = 0; i < n; i++)
         if (add_file(all, paths[i], err) != 0)
             return -1;

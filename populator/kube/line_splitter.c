@@ -4,10 +4,12 @@
 
 #include <string.h>
 
+#include "base/system/required_memory.h"
+
 /* A buffer that has grown beyond this size is freed once it has been consumed. */
 #define KEPT_MAX (128u * 1024)
 
-enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len)
+bool dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len)
 {
     if (l->at == l->buf.len && l->buf.cap > KEPT_MAX)
         dc_kube_lines_done(l);
@@ -16,8 +18,10 @@ enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *da
         l->at = 0;
     }
     if (len > l->buf.max - l->buf.len)
-        return DC_KUBE_LINES_FULL;
-    return dc_buf_add(&l->buf, data, len) ? DC_KUBE_LINES_TAKEN : DC_KUBE_LINES_NO_MEMORY;
+        return false;
+    /* The data fits the limit, so only an allocation can fail. */
+    dc_xcheck(dc_buf_add(&l->buf, data, len) ? l->buf.data : NULL);
+    return true;
 }
 
 const char *dc_kube_lines_next(struct dc_kube_lines *l, size_t *ret_len)

@@ -14,10 +14,8 @@ struct dc_kube_lines {
 
 #define DC_KUBE_LINES(max_bytes) ((struct dc_kube_lines){.buf = DC_BUF(max_bytes)})
 
-enum dc_kube_lines_add { DC_KUBE_LINES_TAKEN, DC_KUBE_LINES_FULL, DC_KUBE_LINES_NO_MEMORY };
-
-/* Append either all `len` bytes or none of them. */
-enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len);
+/* Append all `len` bytes, or return false if they do not fit. */
+bool dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len);
 
 /*
  * Return the next complete line, without a newline or NUL, or NULL if there is none yet. It is

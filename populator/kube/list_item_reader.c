@@ -17,7 +17,7 @@ int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *obje
     dc_autofree char *text = dc_json_text(object);
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
+        return dc_fail(err, DC_CORRUPT, 0, "the response is not a JSON object");
     return reader->read(reader->arg, (struct dc_json_span){text, strlen(text)}, ret, err);
 }
 
@@ -46,8 +46,7 @@ static int read_item(struct dc_kube_items *s)
     json_t *object = NULL;
 
     if (s->item.failed)
-        return dc_fail(&s->err, DC_UNAVAILABLE, 0,
-                       "an object is larger than %llu MiB, or memory ran out",
+        return dc_fail(&s->err, DC_UNAVAILABLE, 0, "an object is larger than %llu MiB",
                        s->item.max / DC_MIB);
     if (s->reader.read(s->reader.arg, (struct dc_json_span){s->item.data, s->item.len}, &object,
                        &s->err) != 0)
@@ -55,8 +54,8 @@ static int read_item(struct dc_kube_items *s)
     dc_buf_reset(&s->item);
     if (!s->kept)
         s->kept = json_array();
-    if (object && json_array_append_new(s->kept, object) != 0)
-        return dc_fail(&s->err, DC_NO_MEMORY, 0, "list");
+    if (object)
+        json_array_append_new(s->kept, object);
     return 0;
 }
 

@@ -81,6 +81,14 @@ json_t *dc_build_storage_request(json_t *size)
     return json_pack("{s{so}}", "requests", "storage", size);
 }
 
+void dc_copy_member(json_t *to, const json_t *from, const char *key)
+{
+    const json_t *value = json_object_get(from, key);
+
+    if (value)
+        dc_json_put(to, key, json_deep_copy(value));
+}
+
 const json_t *dc_find_owner(const json_t *object, const char *kind)
 {
     return dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "kind", kind);

@@ -10,6 +10,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 
 #define BUCKETS  16
@@ -17,30 +18,22 @@
 
 /* --- Creating and freeing a store --- */
 
-int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,
-                       struct dc_err *err)
+void dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind)
 {
     *s = (struct dc_kube_store){
         .api_version = json_string(api_version),
         .kind = json_string(kind),
-        .by_name = calloc(BUCKETS, sizeof(struct dc_kube_item *)),
-        .by_uid = calloc(BUCKETS, sizeof(struct dc_kube_item *)),
+        .by_name = dc_xcalloc(BUCKETS, sizeof(struct dc_kube_item *)),
+        .by_uid = dc_xcalloc(BUCKETS, sizeof(struct dc_kube_item *)),
         .buckets = BUCKETS,
     };
-    if (s->api_version && s->kind && s->by_name && s->by_uid)
-        return 0;
-    dc_kube_store_done(s);
-    return dc_fail(err, DC_NO_MEMORY, 0, "cache");
 }
 
-int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *err)
+void dc_kube_store_pack(struct dc_kube_store *s, unsigned warm)
 {
     assert(warm >= 4 && s->count == 0 && !s->warm);
-    s->warm = calloc(warm, sizeof(struct dc_kube_item *));
-    if (!s->warm)
-        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
+    s->warm = dc_xcalloc(warm, sizeof(struct dc_kube_item *));
     s->warm_max = warm;
-    return 0;
 }
 
 /* Evict the parsed tree in the ring's next slot. */
@@ -124,23 +117,14 @@ static void buckets_add(struct dc_kube_store *s, struct dc_kube_item *item)
     *uid = item;
 }
 
-/* Double the hash tables. If memory runs out, the chains just get longer. */
+/* Double the hash tables. */
 static void buckets_grow(struct dc_kube_store *s)
 {
-    size_t n = s->buckets * 2;
-    struct dc_kube_item **by_name = calloc(n, sizeof(struct dc_kube_item *));
-    struct dc_kube_item **by_uid = calloc(n, sizeof(struct dc_kube_item *));
-
-    if (!by_name || !by_uid) {
-        free(by_name);
-        free(by_uid);
-        return;
-    }
     free(s->by_name);
     free(s->by_uid);
-    s->by_name = by_name;
-    s->by_uid = by_uid;
-    s->buckets = n;
+    s->buckets *= 2;
+    s->by_name = dc_xcalloc(s->buckets, sizeof(struct dc_kube_item *));
+    s->by_uid = dc_xcalloc(s->buckets, sizeof(struct dc_kube_item *));
     for (struct dc_kube_item *item = s->first; item; item = item->next)
         buckets_add(s, item);
 }
@@ -196,10 +180,10 @@ void dc_kube_item_drop(struct dc_kube_item *item)
 }
 
 /* Set apiVersion and kind, which both list items and the stored text omit. */
-static bool set_type_fields(const struct dc_kube_store *s, json_t *object)
+static void set_type_fields(const struct dc_kube_store *s, json_t *object)
 {
-    return json_object_set(object, "apiVersion", s->api_version) == 0 &&
-           json_object_set(object, "kind", s->kind) == 0;
+    json_object_set(object, "apiVersion", s->api_version);
+    json_object_set(object, "kind", s->kind);
 }
 
 static char *encode_object(struct dc_kube_store *s, json_t *object,
@@ -208,8 +192,7 @@ static char *encode_object(struct dc_kube_store *s, json_t *object,
     (void)json_object_del(object, "apiVersion");
     (void)json_object_del(object, "kind");
     char *text = dc_json_text(object);
-    if (text)
-        dc_kube_text_encode(&s->codes, own, text);
+    dc_kube_text_encode(&s->codes, own, text);
     return text;
 }
 
@@ -244,11 +227,8 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
     if (len > TEXT_MAX)
         return dc_fail(err, DC_CORRUPT, 0, "an object is larger than %llu MiB",
                        TEXT_MAX / DC_MIB);
-    struct dc_kube_item *item = calloc(1, sizeof *item + len);
-    if (!item || (packs && !text) || !set_type_fields(s, object)) {
-        free(item);
-        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
-    }
+    struct dc_kube_item *item = dc_xcalloc(1, sizeof *item + len);
+    set_type_fields(s, object);
     item->store = s;
     item->refs = 1;
     (void)append_text(item, &at, ns, strlen(ns));
@@ -275,12 +255,11 @@ static json_t *unpack_item(const struct dc_kube_item *item)
         dc_kube_text_decode(&item->store->codes, &own, item->key + item->text_at);
     json_t *tree = NULL;
 
-    if (!text || dc_json_parse(text, strlen(text), &tree, &err) != 0 ||
-        !set_type_fields(item->store, tree)) {
-        dc_log_err(DC_LOG_ERROR, "kube", "exiting: out of memory while parsing a cached object",
-                   &err, NULL);
+    if (dc_json_parse(text, strlen(text), &tree, &err) != 0) {
+        dc_log_err(DC_LOG_ERROR, "kube", "exiting: cannot parse a cached object", &err, NULL);
         abort();
     }
+    set_type_fields(item->store, tree);
     return tree;
 }
 

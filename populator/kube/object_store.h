@@ -49,15 +49,14 @@ struct dc_kube_store {
     struct dc_kube_text_codes codes; /* Dictionary for compressing the objects' text. */
 };
 
-int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,
-                       struct dc_err *err);
+void dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind);
 /* Free the store's contents. `s` may be zeroed. */
 void dc_kube_store_done(struct dc_kube_store *s);
 /*
  * Store objects as text, and keep the last `warm` (at least 4) parsed trees. Call at most once,
  * while the store is empty.
  */
-int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *err);
+void dc_kube_store_pack(struct dc_kube_store *s, unsigned warm);
 
 /* Return the item with this namespace and name, or NULL. */
 struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const char *ns,
@@ -87,8 +86,7 @@ void dc_kube_store_remove(struct dc_kube_store *s, struct dc_kube_item *item);
 
 /*
  * Return the item's borrowed tree. One that was parsed from text is valid until `warm_max`
- * others have been parsed. Aborts if out of memory, because NULL would make the object look
- * deleted.
+ * others have been parsed.
  */
 json_t *dc_kube_item_tree(struct dc_kube_item *item);
 /*

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "kube/json_span.h"
 
 #define FIELDS "\"managedFields\":["
@@ -68,10 +69,10 @@ static size_t strip_managed_fields(const char *text, size_t len, char *ret)
 
 int dc_kube_parse(const char *text, size_t len, json_t **ret, struct dc_err *err)
 {
-    dc_autofree char *brief = len > 0 ? malloc(len) : NULL;
-
-    if (!brief)
+    if (len == 0)
         return dc_json_parse(text, len, ret, err);
+    dc_autofree char *brief = dc_xmalloc(len);
+
     return dc_json_parse(brief, strip_managed_fields(text, len, brief), ret, err);
 }
 

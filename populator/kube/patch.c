@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 
@@ -12,10 +13,7 @@
 
 struct dc_kube_patch dc_kube_patch(void)
 {
-    struct dc_kube_patch p = {.ops = json_array()};
-
-    p.failed = !p.ops;
-    return p;
+    return (struct dc_kube_patch){.ops = json_array()};
 }
 
 void dc_kube_patch_done(struct dc_kube_patch *p)
@@ -27,7 +25,9 @@ void dc_kube_patch_done(struct dc_kube_patch *p)
 int dc_kube_patch_check(const struct dc_kube_patch *p, struct dc_err *err)
 {
     if (p->failed)
-        return dc_fail(err, DC_NO_MEMORY, 0, "JSON Patch");
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "cannot build a JSON Patch: a path or a value is missing, too long or "
+                       "not valid UTF-8");
     return 0;
 }
 
@@ -39,16 +39,14 @@ int dc_kube_patch_take(struct dc_kube_patch *p, json_t **ret, struct dc_err *err
     return 0;
 }
 
-static bool add_key(struct dc_buf *b, const char *key)
+static void add_key(struct dc_buf *b, const char *key)
 {
     for (; *key; key++) {
-        bool ok = *key == '~'   ? dc_buf_adds(b, "~0")
-                  : *key == '/' ? dc_buf_adds(b, "~1")
-                                : dc_buf_add(b, key, 1);
-        if (!ok)
-            return false;
+        if (*key == '~' || *key == '/')
+            dc_buf_adds(b, *key == '~' ? "~0" : "~1");
+        else
+            dc_buf_add(b, key, 1);
     }
-    return true;
 }
 
 void dc_kube_patch_op(struct dc_kube_patch *p, const char *op, json_t *value, ...)
@@ -64,16 +62,10 @@ void dc_kube_patch_op(struct dc_kube_patch *p, const char *op, json_t *value, ..
     }
     va_end(keys);
 
-    if (p->failed)
-        return;
-    p->failed = true;
-    if (path.failed || (!val && strcmp(op, "remove") != 0))
-        return;
-
-    dc_autojson json_t *entry = json_pack("{s:s, s:s}", "op", op, "path", path.data);
-    if (!entry || (val && json_object_set(entry, "value", val) != 0))
-        return;
-    p->failed = json_array_append(p->ops, entry) != 0;
+    p->failed |= path.failed || (!val && strcmp(op, "remove") != 0);
+    if (!p->failed)
+        p->failed = json_array_append_new(p->ops, json_pack("{ss ss sO*}", "op", op, "path",
+                                                            path.data, "value", val)) != 0;
 }
 
 void dc_kube_patch_test_identity(struct dc_kube_patch *p, const json_t *object, bool version)
@@ -141,12 +133,9 @@ static bool is_one_of(const json_t *item, const char *const *names)
 
 static void remove_finalizer_at(struct dc_kube_patch *p, size_t at)
 {
-    dc_autofree char *index = dc_asprintf("%zu", at);
+    dc_autofree char *index = dc_xasprintf("%zu", at);
 
-    if (index)
-        dc_kube_patch_remove(p, "metadata", "finalizers", index);
-    else
-        p->failed = true;
+    dc_kube_patch_remove(p, "metadata", "finalizers", index);
 }
 
 bool dc_kube_patch_finalizers_remove(struct dc_kube_patch *p, const json_t *object,

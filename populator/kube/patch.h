@@ -20,12 +20,12 @@
 
 struct dc_kube_patch {
     json_t *ops; /* The owned array of operations, which is the request body. */
-    bool failed; /* Memory ran out or a value was NULL; see dc_kube_patch_check(). */
+    bool failed; /* A value was NULL or a path was invalid; see dc_kube_patch_check(). */
 };
 
 struct dc_kube_patch dc_kube_patch(void);
 void dc_kube_patch_done(struct dc_kube_patch *p);
-/* Fail with DC_NO_MEMORY if any operation could not be added. */
+/* Fail with DC_INTERNAL if any operation could not be added. */
 int dc_kube_patch_check(const struct dc_kube_patch *p, struct dc_err *err);
 /* Like dc_kube_patch_check(), but also pass ownership of the request body to *ret. */
 int dc_kube_patch_take(struct dc_kube_patch *p, json_t **ret, struct dc_err *err);
@@ -53,7 +53,7 @@ void dc_kube_patch_test_identity(struct dc_kube_patch *p, const json_t *object, 
 
 /*
  * Return a patch that replaces the object's entire status, provided that its UID is unchanged.
- * `status` is borrowed. Returns NULL if `status` is NULL or memory runs out.
+ * `status` is borrowed. Returns NULL if `status` is NULL or the object has no UID.
  */
 json_t *dc_kube_patch_whole_status(const json_t *object, json_t *status);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
@@ -216,10 +217,8 @@ static int send_request(struct dc_kube_exec *x, struct dc_kube *kube,
     if (!write_path(spec, pod, &path))
         return dc_fail(err, DC_BAD_INPUT, 0, "the command is longer than %u bytes", QUERY_MAX);
     arc4random_buf(random, sizeof random);
-    key = dc_base64_encode(random, sizeof random);
-    key_line = key ? dc_asprintf("Sec-WebSocket-Key: %s", key) : NULL;
-    if (!key_line)
-        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
+    key = dc_xcheck(dc_base64_encode(random, sizeof random));
+    key_line = dc_xasprintf("Sec-WebSocket-Key: %s", key);
     const char *const upgrade[] = {
         "Connection: Upgrade",
         "Upgrade: websocket",
@@ -242,10 +241,8 @@ int dc_kube_exec_start(struct dc_kube *kube, const struct dc_kube_exec_spec *spe
                        dc_kube_exec_done_fn *done, void *arg, struct dc_kube_exec **ret,
                        struct dc_err *err)
 {
-    struct dc_kube_exec *x = calloc(1, sizeof *x);
+    struct dc_kube_exec *x = dc_xcalloc(1, sizeof *x);
 
-    if (!x)
-        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
     *x = (struct dc_kube_exec){
         .done = done, .arg = arg, .in = DC_BUF(INPUT_MAX), .output = DC_BUF(OUTPUT_MAX)};
     if (send_request(x, kube, spec, err) != 0) {

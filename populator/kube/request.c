@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
@@ -47,14 +48,10 @@ static int check_request(const struct dc_kube_request *r, struct dc_err *err)
 
 static void add_param(struct dc_buf *b, const char *name, const char *value)
 {
-    dc_autofree char *escaped = value ? dc_kube_escape(value) : NULL;
-
-    if (!value)
+    if (!value || b->failed)
         return;
-    if (!escaped)
-        b->failed = true;
-    else
-        dc_buf_addf(b, "%c%s=%s", strchr(b->data, '?') ? '&' : '?', name, escaped);
+    dc_buf_addf(b, "%c%s=", strchr(b->data, '?') ? '&' : '?', name);
+    dc_buf_add_escaped(b, value, "");
 }
 
 static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r,
@@ -65,8 +62,7 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
 
     if (dc_kube_path(&r->ref, &path, err) != 0)
         return -1;
-    if (!dc_buf_adds(&b, path))
-        return dc_fail(err, DC_NO_MEMORY, 0, "request");
+    dc_buf_adds(&b, path);
     if (r->verb == DC_KUBE_LIST) {
         dc_buf_addf(&b, "?limit=%u", r->limit ? r->limit : LIST_LIMIT);
         add_param(&b, "continue", r->continue_token);
@@ -82,8 +78,8 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
     if (b.failed)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the selectors and continue token of a list request are too long");
-    wire->path = dc_buf_steal(&b);
-    return wire->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
+    wire->path = dc_xcheck(dc_buf_steal(&b));
+    return 0;
 }
 
 /*
@@ -96,14 +92,10 @@ static json_t *build_delete_options(const struct dc_kube_request *r)
                                            [DC_KUBE_FOREGROUND] = "Foreground",
                                            [DC_KUBE_ORPHAN] = "Orphan"};
 
-    dc_autojson json_t *options =
-        json_pack("{s:s, s:s, s:s, s:{s:s*, s:s*}}", "apiVersion", "v1", "kind",
-                  "DeleteOptions", "propagationPolicy", policies[r->propagation],
-                  "preconditions", "uid", r->uid, "resourceVersion", r->resource_version);
-
-    if (r->dry_run && !dc_json_append(options, "dryRun", json_string("All")))
-        return NULL;
-    return dc_steal(options);
+    return json_pack("{s:s, s:s, s:s, s:{s:s*, s:s*}, s:o*}", "apiVersion", "v1", "kind",
+                     "DeleteOptions", "propagationPolicy", policies[r->propagation],
+                     "preconditions", "uid", r->uid, "resourceVersion", r->resource_version,
+                     "dryRun", r->dry_run ? json_pack("[s]", "All") : NULL);
 }
 
 static int build_body(struct dc_kube_wire *wire, const struct dc_kube_request *r,
@@ -117,7 +109,9 @@ static int build_body(struct dc_kube_wire *wire, const struct dc_kube_request *r
     if (!verbs[r->verb].content_type)
         return 0;
     wire->body = body ? dc_json_text(body) : NULL;
-    return wire->body ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "body of a request");
+    return wire->body ? 0
+                      : dc_fail(err, DC_INTERNAL, 0,
+                                "the body of a request is missing or not valid UTF-8");
 }
 
 static const char *choose_accept(const struct dc_kube_request *r)
@@ -163,11 +157,9 @@ int dc_kube_watch_path(const struct dc_kube_request *list, const char *version,
         return -1;
     dc_buf_addf(&b, "%s?watch=true&allowWatchBookmarks=true&timeoutSeconds=%u", path,
                 timeout_s);
-    if (!b.failed) {
-        add_param(&b, "resourceVersion", version);
-        add_param(&b, "labelSelector", list->label_selector);
-        add_param(&b, "fieldSelector", list->field_selector);
-    }
-    *ret = b.failed ? NULL : dc_buf_steal(&b);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of a watch");
+    add_param(&b, "resourceVersion", version);
+    add_param(&b, "labelSelector", list->label_selector);
+    add_param(&b, "fieldSelector", list->field_selector);
+    *ret = dc_buf_steal(&b);
+    return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the selectors of a watch are too long");
 }

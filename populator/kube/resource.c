@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 
 /* Enough for a path with two fully percent-encoded names of 253 bytes. */
@@ -26,15 +27,6 @@ static const struct dc_kube_resource resources[] = {
 const struct dc_kube_resource *dc_kube_resource(enum dc_kube_kind kind)
 {
     return &resources[kind];
-}
-
-char *dc_kube_escape(const char *s)
-{
-    dc_autobuf struct dc_buf b = DC_BUF(3 * strlen(s) + 1);
-
-    if (!dc_buf_add_escaped(&b, s, "") || !dc_buf_adds(&b, ""))
-        return NULL;
-    return dc_buf_steal(&b);
 }
 
 /*
@@ -90,11 +82,7 @@ int dc_kube_path(const struct dc_kube_ref *ref, char **ret, struct dc_err *err)
     if (b.failed)
         return dc_fail(err, DC_BAD_INPUT, 0, "path of %s \"%s\" is too long", r->plural,
                        ref->name ? ref->name : "");
-
-    char *path = dc_buf_steal(&b);
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", r->plural);
-    *ret = path;
+    *ret = dc_xcheck(dc_buf_steal(&b));
     return 0;
 }
 

@@ -153,9 +153,3 @@ int dc_kube_path(const struct dc_kube_ref *ref, char **ret, struct dc_err *err);
 
 /* Whether the string is safe to use as a name or namespace in a path. */
 bool dc_kube_is_name(const char *s);
-
-/*
- * Return a copy with all but unreserved characters percent-encoded (RFC 3986, section 2.3), or
- * NULL if out of memory.
- */
-char *dc_kube_escape(const char *s);

@@ -20,8 +20,8 @@ json_t *dc_kube_make_access_review(const json_t *user, json_t *spec)
     for (size_t i = 0; i < DC_LEN(same); i++) {
         json_t *value = json_object_get(user, same[i]);
 
-        if (value && json_object_set(owned, same[i], value) != 0)
-            return NULL;
+        if (value)
+            json_object_set(owned, same[i], value);
     }
     return json_pack("{ss ss sO}", "apiVersion", "authorization.k8s.io/v1", "kind",
                      "SubjectAccessReview", "spec", owned);

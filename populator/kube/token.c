@@ -6,25 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/system/small_file.h"
 #include "base/text/base64.h"
-#include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 
 #define TOKEN_MAX_BYTES (64 * 1024) /* A ServiceAccount token is 1 to 2 KiB long. */
 
-int dc_kube_token_init(struct dc_kube_token *t, const char *path, const char *fixed,
-                       struct dc_err *err)
+void dc_kube_token_init(struct dc_kube_token *t, const char *path, const char *fixed)
 {
-    *t = (struct dc_kube_token){.path = path};
-    if (!path && fixed) {
-        t->text = strdup(fixed);
-        if (!t->text)
-            return dc_fail(err, DC_NO_MEMORY, 0, "token");
-    }
-    return 0;
+    *t =
+        (struct dc_kube_token){.path = path, .text = !path && fixed ? dc_xstrdup(fixed) : NULL};
 }
 
 void dc_kube_token_done(struct dc_kube_token *t)
@@ -87,7 +81,7 @@ static json_t *read_jwt_claims(const char *token)
     const char *dot = token ? strchr(token, '.') : NULL;
     const int len = dot ? (int)strcspn(dot + 1, ".") : 0;
     dc_autofree char *coded =
-        len > 0 ? dc_asprintf("%.*s%.*s", len, dot + 1, (4 - len % 4) % 4, "===") : NULL;
+        len > 0 ? dc_xasprintf("%.*s%.*s", len, dot + 1, (4 - len % 4) % 4, "===") : NULL;
     dc_autofree char *text = NULL;
     struct dc_err ignored = {0};
     json_t *claims = NULL;

@@ -15,8 +15,7 @@ struct dc_kube_token {
 /*
  * Use the token file at `path`, or else a copy of `fixed`. If both are NULL, there is no token.
  */
-int dc_kube_token_init(struct dc_kube_token *t, const char *path, const char *fixed,
-                       struct dc_err *err);
+void dc_kube_token_init(struct dc_kube_token *t, const char *path, const char *fixed);
 void dc_kube_token_done(struct dc_kube_token *t);
 
 /*

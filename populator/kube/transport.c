@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/time/backoff.h"
 #include "decant/cleanup.h"
@@ -35,12 +35,10 @@ static int apply_tls_server_name(struct dc_kube_transport *t, struct dc_err *err
         return 0;
     const char *host = url.text + strlen("https://"), *path = strchrnul(host, '/');
 
-    t->named_server = dc_asprintf(strchr(name, ':') ? "https://[%s]%.*s" : "https://%s%.*s",
-                                  name, (int)strlen(path) - (strcmp(path, "/") == 0), path);
-    t->connect_to = strdup(url.origin + strlen("https://"));
-    t->host = dc_asprintf("Host: %.*s", (int)(path - host), host);
-    if (!t->named_server || !t->connect_to || !t->host)
-        return dc_fail(err, DC_NO_MEMORY, 0, "Kubernetes client");
+    t->named_server = dc_xasprintf(strchr(name, ':') ? "https://[%s]%.*s" : "https://%s%.*s",
+                                   name, (int)strlen(path) - (strcmp(path, "/") == 0), path);
+    t->connect_to = dc_xstrdup(url.origin + strlen("https://"));
+    t->host = dc_xasprintf("Host: %.*s", (int)(path - host), host);
     return 0;
 }
 
@@ -58,7 +56,7 @@ static int choose_proxy(struct dc_kube_transport *t, struct dc_err *err)
     if (proxy) {
         DC_AUTO(dc_secret_free)
         char *socks = strncmp(proxy, "socks5:", strlen("socks5:")) == 0
-                          ? dc_asprintf("socks5h:%s", proxy + strlen("socks5:"))
+                          ? dc_xasprintf("socks5h:%s", proxy + strlen("socks5:"))
                           : NULL;
 
         route = (struct dc_source_spec){.http_proxy = socks ? socks : proxy};
@@ -81,11 +79,8 @@ int dc_kube_transport_init(struct dc_kube_transport *t, struct dc_loop *loop,
                            struct dc_err *err)
 {
     *t = (struct dc_kube_transport){.loop = loop, .config = config};
-    t->user_agent = dc_asprintf("User-Agent: %s/%s", name, DECANT_VERSION);
-    if (!t->user_agent)
-        return dc_fail(err, DC_NO_MEMORY, 0, "Kubernetes client");
-    if (dc_kube_token_init(&t->token, config->token_file, config->token, err) != 0)
-        return -1;
+    t->user_agent = dc_xasprintf("User-Agent: %s/%s", name, DECANT_VERSION);
+    dc_kube_token_init(&t->token, config->token_file, config->token);
     if (dc_http_new(loop, &t->http, err) != 0 ||
         (config->server_name && apply_tls_server_name(t, err) != 0))
         return -1;
@@ -109,9 +104,9 @@ int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_sen
 {
     const struct dc_kube_config *c = t->config;
     dc_autofree char *url =
-        dc_asprintf("%s%s", t->named_server ? t->named_server : c->server, send->path);
+        dc_xasprintf("%s%s", t->named_server ? t->named_server : c->server, send->path);
     dc_autofree char *type =
-        send->content_type ? dc_asprintf("Content-Type: %s", send->content_type) : NULL;
+        send->content_type ? dc_xasprintf("Content-Type: %s", send->content_type) : NULL;
     const char *headers[HEADERS_MAX] = {t->user_agent, send->accept, type};
     size_t n = type ? 3 : 2;
 
@@ -122,8 +117,6 @@ int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_sen
         headers[n++] = send->upgrade[i];
     }
 
-    if (!url || (send->content_type && !type))
-        return dc_fail(err, DC_NO_MEMORY, 0, "request to the API server");
     if (dc_kube_token_refresh(&t->token, err) != 0 || dc_kube_plugin_refresh(c, err) != 0)
         return -1;
     const struct dc_kube_config *own = dc_kube_plugin_credentials(c);

@@ -41,6 +41,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
@@ -128,20 +129,15 @@ static void on_backoff_timer(struct dc_loop_timer *t)
 
 /* --- Listing --- */
 
-int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
-                                 struct dc_err *err)
+void dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object)
 {
     const char *version = dc_json_str(object, "metadata.resourceVersion");
 
     if (!version)
-        return 0;
+        return;
     w->catch_up.has_advanced |= dc_kube_is_older_version(w->version, version);
-    char *copy = strdup(version);
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "watch");
     free(w->version);
-    w->version = copy;
-    return 0;
+    w->version = dc_xstrdup(version);
 }
 
 /*
@@ -157,10 +153,10 @@ static bool has_version_regressed(const struct dc_kube_watch *w, const json_t *l
  * Record the first page's resourceVersion as the start of the watch. If later pages are from a
  * newer state (see on_list_response()), the watch supplies the changes in between.
  */
-static int record_list_version(struct dc_kube_watch *w, const json_t *list, struct dc_err *err)
+static void record_list_version(struct dc_kube_watch *w, const json_t *list)
 {
     if (w->pages++ > 0)
-        return 0;
+        return;
     if (has_version_regressed(w, list)) {
         (void)dc_fail(
             &w->etcd_restore, DC_CHANGED, 0,
@@ -170,7 +166,7 @@ static int record_list_version(struct dc_kube_watch *w, const json_t *list, stru
             dc_json_str(list, "metadata.resourceVersion"));
         dc_kube_cache_invalidate_versions(w->cache);
     }
-    return dc_kube_watch_record_version(w, list, err);
+    dc_kube_watch_record_version(w, list);
 }
 
 /*
@@ -203,8 +199,8 @@ static int load_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
     if (!is_list(w, reply->body))
         return dc_fail(err, DC_CORRUPT, 0, "list %s: the response is not a list",
                        dc_kube_resource(w->list.ref.kind)->plural);
-    if (record_list_version(w, reply->body, err) != 0 ||
-        dc_kube_cache_list_page(w->cache, items, err) != 0)
+    record_list_version(w, reply->body);
+    if (dc_kube_cache_list_page(w->cache, items, err) != 0)
         return -1;
     const char *page = dc_json_str(reply->body, "metadata.continue");
     *ret_page = page && *page ? page : NULL;
@@ -406,8 +402,7 @@ static void resume_stream(struct dc_kube_watch *w, const json_t *list)
 {
     const char *version = dc_json_str(list, "metadata.resourceVersion");
 
-    /* Without memory for the target, a short watch that has nothing new still suffices. */
-    w->catch_up.target = version ? strdup(version) : NULL;
+    w->catch_up.target = version ? dc_xstrdup(version) : NULL;
     dc_kube_watch_compare_target(w);
     dc_kube_watch_enter(w, WATCH_STREAM);
 }
@@ -441,15 +436,6 @@ static void start_version_check(struct dc_kube_watch *w)
 
 /* --- Public functions --- */
 
-static int copy_text(const char *s, char **ret, const char **ret_field, struct dc_err *err)
-{
-    if (!s)
-        return 0;
-    *ret = strdup(s);
-    *ret_field = *ret;
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "watch");
-}
-
 static int init_watch(struct dc_kube_watch *w, const struct dc_kube_watch_spec *spec,
                       const struct dc_kube_watch_events *events, struct dc_err *err)
 {
@@ -465,28 +451,27 @@ static int init_watch(struct dc_kube_watch *w, const struct dc_kube_watch_spec *
         .timeout_ms = LIST_TIMEOUT_MS,
     };
     w->page = w->list.limit;
-    if (copy_text(spec->ns, &w->ns, &w->list.ref.ns, err) != 0 ||
-        copy_text(spec->label_selector, &w->label_selector, &w->list.label_selector, err) !=
-            0 ||
-        copy_text(spec->field_selector, &w->field_selector, &w->list.field_selector, err) != 0)
-        return -1;
+    w->list.ref.ns = w->ns = spec->ns ? dc_xstrdup(spec->ns) : NULL;
+    w->list.label_selector = w->label_selector =
+        spec->label_selector ? dc_xstrdup(spec->label_selector) : NULL;
+    w->list.field_selector = w->field_selector =
+        spec->field_selector ? dc_xstrdup(spec->field_selector) : NULL;
     /* Build the path only to reject an invalid namespace early. */
     if (dc_kube_path(&w->list.ref, &path, err) != 0)
         return -1;
-    if (dc_kube_cache_new(spec->kind, spec->trim, &cache_events, &w->cache, err) != 0)
-        return -1;
+    w->cache = dc_kube_cache_new(spec->kind, spec->trim, &cache_events);
     dc_kube_cache_keep_unpacked(w->cache, spec->stays_unpacked);
-    return spec->packed ? dc_kube_cache_pack(w->cache, spec->packed, err) : 0;
+    if (spec->packed)
+        dc_kube_cache_pack(w->cache, spec->packed);
+    return 0;
 }
 
 int dc_kube_watch_start(struct dc_kube *kube, const struct dc_kube_watch_spec *spec,
                         const struct dc_kube_watch_events *events, struct dc_kube_watch **ret,
                         struct dc_err *err)
 {
-    struct dc_kube_watch *w = calloc(1, sizeof *w);
+    struct dc_kube_watch *w = dc_xcalloc(1, sizeof *w);
 
-    if (!w)
-        return dc_fail(err, DC_NO_MEMORY, 0, "watch");
     w->kube = kube;
     w->transport = dc_kube_transport_of(kube);
     w->events = *events;

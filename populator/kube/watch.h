@@ -93,10 +93,7 @@ struct dc_kube_watch_events {
     void *arg;
 };
 
-/*
- * Start a watch. `kube` must outlive it, and *events is copied. Fails with DC_BAD_INPUT or
- * DC_NO_MEMORY.
- */
+/* Start a watch. `kube` must outlive it, and *events is copied. Fails with DC_BAD_INPUT. */
 int dc_kube_watch_start(struct dc_kube *kube, const struct dc_kube_watch_spec *spec,
                         const struct dc_kube_watch_events *events, struct dc_kube_watch **ret,
                         struct dc_err *err);

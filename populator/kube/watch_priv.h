@@ -76,8 +76,7 @@ void dc_kube_watch_report_error(struct dc_kube_watch *w, const struct dc_err *er
 /* Discard the list being loaded, report the error, and list again after a backoff. */
 void dc_kube_watch_abandon_list(struct dc_kube_watch *w, const struct dc_err *why);
 /* Remember the resourceVersion of an object or list, if it has one. */
-int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
-                                 struct dc_err *err);
+void dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object);
 
 /* Record that all changes before `since_ms` have been reported. */
 void dc_kube_watch_mark_current(struct dc_kube_watch *w, uint64_t since_ms);

@@ -48,8 +48,7 @@ static int apply_event(struct dc_kube_watch *w, const char *type, json_t *object
 {
     const bool deleted = strcmp(type, "DELETED") == 0;
 
-    if (dc_kube_watch_record_version(w, object, err) != 0)
-        return -1;
+    dc_kube_watch_record_version(w, object);
     if (strcmp(type, "BOOKMARK") == 0)
         return 0;
     if (!deleted && strcmp(type, "ADDED") != 0 && strcmp(type, "MODIFIED") != 0)
@@ -263,16 +262,10 @@ static enum dc_http_take http_body(void *arg, const void *data, size_t len)
     if (w->status != 200 && w->lines.buf.len + len > REFUSAL_MAX)
         return DC_HTTP_STOP;
     dc_loop_timer_arm(w->transport->loop, &w->read_timer, 0);
-    switch (dc_kube_lines_add(&w->lines, data, len)) {
-    case DC_KUBE_LINES_TAKEN:
+    if (dc_kube_lines_add(&w->lines, data, len))
         return DC_HTTP_TAKEN;
-    case DC_KUBE_LINES_FULL:
-        w->full = true;
-        return DC_HTTP_FULL;
-    case DC_KUBE_LINES_NO_MEMORY:
-        break;
-    }
-    return DC_HTTP_STOP;
+    w->full = true;
+    return DC_HTTP_FULL;
 }
 
 static void on_read_timer(struct dc_loop_timer *t)

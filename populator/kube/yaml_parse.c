@@ -14,6 +14,7 @@
 #include <yaml.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/system/small_file.h"
 #include "base/text/json.h"
 #include "decant/cleanup.h"
@@ -118,7 +119,7 @@ static int parse_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
     else if (parse_plain_scalar(ev, &v, err) != 0)
         return -1;
     if (!v)
-        return fail_at(&ev->start_mark, err, "number out of range, or out of memory");
+        return fail_at(&ev->start_mark, err, "number out of range, or invalid UTF-8");
     *ret = v;
     return 0;
 }
@@ -134,9 +135,7 @@ static int handle_key(struct loader *l, const yaml_event_t *ev, struct dc_err *e
     if (json_object_get(l->open[top], s))
         return dc_fail(err, DC_BAD_INPUT, 0, "line %zu: key \"%.64s\" appears twice",
                        ev->start_mark.line + 1, s);
-    l->key[top] = strdup(s);
-    if (!l->key[top])
-        return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
+    l->key[top] = dc_xstrdup(s);
     return 0;
 }
 
@@ -160,14 +159,12 @@ static int place_value(struct loader *l, json_t *v, struct dc_err *err)
         rc = json_object_set_new(l->open[top], l->key[top], v);
         free(dc_steal(l->key[top]));
     }
-    return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "YAML");
+    return rc == 0 ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "a key is not valid UTF-8");
 }
 
 static int begin_container(struct loader *l, json_t *v, const yaml_event_t *ev,
                            struct dc_err *err)
 {
-    if (!v)
-        return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
     if (expects_key(l) || l->depth == DC_YAML_MAX_DEPTH) {
         json_decref(v);
         return fail_at(&ev->start_mark, err,
@@ -211,14 +208,13 @@ static int handle_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err
     return place_value(l, v, err);
 }
 
-static int end_document(struct loader *l, struct dc_err *err)
+static void end_document(struct loader *l)
 {
     dc_autojson json_t *document = dc_steal(l->root);
 
     l->nodes = 0;
-    if (!document || json_is_null(document) || json_array_append(l->all, document) == 0)
-        return 0;
-    return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
+    if (document && !json_is_null(document))
+        json_array_append(l->all, document);
 }
 
 static int handle_event(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
@@ -229,7 +225,9 @@ static int handle_event(struct loader *l, const yaml_event_t *ev, struct dc_err 
     case YAML_STREAM_END_EVENT:
         return 0;
     case YAML_DOCUMENT_END_EVENT:
-        return l->all ? end_document(l, err) : 0;
+        if (l->all)
+            end_document(l);
+        return 0;
     case YAML_DOCUMENT_START_EVENT:
         return l->documents++ == 0 || l->all
                    ? 0
@@ -278,8 +276,8 @@ static int load_text(struct loader *l, const char *text, size_t len, struct dc_e
 {
     if (len > DC_YAML_MAX_BYTES)
         return dc_fail(err, DC_BAD_INPUT, 0, "more than %d bytes of YAML", DC_YAML_MAX_BYTES);
-    if (!yaml_parser_initialize(&l->parser))
-        return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
+    /* This fails only if an allocation does. */
+    dc_xcheck(yaml_parser_initialize(&l->parser) ? l : NULL);
     yaml_parser_set_input_string(&l->parser, (const unsigned char *)text, len);
     return load_events(l, err);
 }
@@ -299,8 +297,6 @@ int dc_yaml_parse_all(const char *text, size_t len, json_t **ret, struct dc_err 
     dc_autojson json_t *all = json_array();
     DC_AUTO(loader_done) struct loader l = {.all = all};
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
     if (load_text(&l, text, len, err) != 0)
         return -1;
     *ret = dc_steal(all);

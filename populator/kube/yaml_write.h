@@ -6,7 +6,7 @@
 
 /*
  * Append one document, preceded by "---". Strings such as "no" and "0x1" are quoted, so that
- * YAML 1.1 parsers also read them as strings. Returns false if out of memory or the buffer is
- * full.
+ * YAML 1.1 parsers also read them as strings. Returns false if the buffer is full or libyaml
+ * fails.
  */
 bool dc_yaml_add_document(struct dc_buf *b, const json_t *document);

@@ -282,7 +282,7 @@ TEST(repeated_events_are_counted_on_one_object)
     struct dc_kube_events *events = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_kube_events_new(live_kube, &spec, &events, &err), 0);
+    events = dc_kube_events_new(live_kube, &spec);
     for (int i = 0; i < 5; i++)
         assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_WARNING, "Waiting",
                                               "for a \xff friend", &err),

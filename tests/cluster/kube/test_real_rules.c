@@ -58,9 +58,12 @@ static void take_end(void *arg, int status, const struct dc_err *err)
 
 static const char *add_part(const char *path, const char *before, const char *value)
 {
-    dc_autofree char *escaped = value ? dc_kube_escape(value) : NULL;
+    dc_autobuf struct dc_buf b = DC_BUF(4096);
 
-    return value ? sim_text("%s%s%s", path, before, escaped) : path;
+    if (!value)
+        return path;
+    assert_true(dc_buf_addf(&b, "%s%s", path, before) && dc_buf_add_escaped(&b, value, ""));
+    return sim_text("%s", b.data);
 }
 
 /* The client's own paths know only the kinds that Decant uses. */

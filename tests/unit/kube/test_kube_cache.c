@@ -50,26 +50,29 @@ static struct dc_kube_cache *cache;
 static int set_up(void **state)
 {
     const struct dc_kube_cache_events events = {.changed = changed, .arg = &cache};
-    struct dc_err err = {0};
+
     (void)state;
     told[0] = '\0';
-    return dc_kube_cache_new(DC_KUBE_PVC, trim, &events, &cache, &err);
+    cache = dc_kube_cache_new(DC_KUBE_PVC, trim, &events);
+    return 0;
 }
 
 /* Creates a cache without notifications, which keeps all fields. */
 static int set_up_quiet(void **state)
 {
     const struct dc_kube_cache_events nobody = {0};
-    struct dc_err err = {0};
+
     (void)state;
-    return dc_kube_cache_new(DC_KUBE_PV, NULL, &nobody, &cache, &err) != 0 ||
-           dc_kube_cache_pack(cache, 4, &err) != 0;
+    cache = dc_kube_cache_new(DC_KUBE_PV, NULL, &nobody);
+    dc_kube_cache_pack(cache, 4);
+    return 0;
 }
 
 static int set_up_packed(void **state)
 {
-    struct dc_err err = {0};
-    return set_up(state) != 0 || dc_kube_cache_pack(cache, 4, &err) != 0;
+    (void)set_up(state);
+    dc_kube_cache_pack(cache, 4);
+    return 0;
 }
 
 static int tear_down(void **state)

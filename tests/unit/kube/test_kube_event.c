@@ -34,10 +34,9 @@ static struct dc_kube_events *recorder(uint32_t remembered)
                                              .remembered = remembered,
                                              .failed = failed};
     struct dc_kube_events *events = NULL;
-    struct dc_err err = {0};
 
     failures = 0;
-    assert_int_equal(dc_kube_events_new(fx.kube, &spec, &events, &err), 0);
+    events = dc_kube_events_new(fx.kube, &spec);
     return events;
 }
 

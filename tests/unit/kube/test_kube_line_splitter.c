@@ -16,8 +16,7 @@ static void in_pieces_of(size_t piece)
 
     for (size_t at = 0; at < sizeof text - 1; at += piece) {
         size_t left = sizeof text - 1 - at;
-        assert_int_equal(dc_kube_lines_add(&l, text + at, piece < left ? piece : left),
-                         DC_KUBE_LINES_TAKEN);
+        assert_true(dc_kube_lines_add(&l, text + at, piece < left ? piece : left));
         for (const char *line; (line = dc_kube_lines_next(&l, &len)); seen++) {
             assert_true(seen < 4);
             assert_int_equal(len, strlen(lines[seen]));
@@ -41,16 +40,16 @@ TEST(a_line_beyond_the_limit_is_rejected)
     struct dc_kube_lines l = DC_KUBE_LINES(8);
     size_t len;
 
-    assert_int_equal(dc_kube_lines_add(&l, "ab\ncd", 5), DC_KUBE_LINES_TAKEN);
-    assert_int_equal(dc_kube_lines_add(&l, "efgh", 4), DC_KUBE_LINES_FULL);
+    assert_true(dc_kube_lines_add(&l, "ab\ncd", 5));
+    assert_false(dc_kube_lines_add(&l, "efgh", 4));
     assert_non_null(dc_kube_lines_next(&l, &len));
     assert_null(dc_kube_lines_next(&l, &len));
-    assert_int_equal(dc_kube_lines_add(&l, "efg\n", 4), DC_KUBE_LINES_TAKEN);
+    assert_true(dc_kube_lines_add(&l, "efg\n", 4));
     assert_memory_equal(dc_kube_lines_next(&l, &len), "cdefg", 5);
     assert_int_equal(len, 5);
     dc_kube_lines_reset(&l);
-    assert_int_equal(dc_kube_lines_add(&l, "12345678", 8), DC_KUBE_LINES_TAKEN);
-    assert_int_equal(dc_kube_lines_add(&l, "9", 1), DC_KUBE_LINES_FULL);
+    assert_true(dc_kube_lines_add(&l, "12345678", 8));
+    assert_false(dc_kube_lines_add(&l, "9", 1));
     dc_kube_lines_done(&l);
 }
 
@@ -60,9 +59,9 @@ TEST(memory_is_released_after_a_burst)
     size_t len;
 
     for (int i = 0; i < 300000; i++)
-        assert_int_equal(dc_kube_lines_add(&l, "ab\n", 3), DC_KUBE_LINES_TAKEN);
+        assert_true(dc_kube_lines_add(&l, "ab\n", 3));
     while (dc_kube_lines_next(&l, &len)) {}
-    assert_int_equal(dc_kube_lines_add(&l, "cd\n", 3), DC_KUBE_LINES_TAKEN);
+    assert_true(dc_kube_lines_add(&l, "cd\n", 3));
     assert_true(l.buf.cap < 4096);
     assert_memory_equal(dc_kube_lines_next(&l, &len), "cd", 2);
     dc_kube_lines_done(&l);

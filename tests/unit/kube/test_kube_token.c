@@ -44,7 +44,7 @@ TEST(a_changed_token_file_is_read_again)
     struct dc_kube_token t;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_kube_token_init(&t, path, "fixed", &err), 0);
+    dc_kube_token_init(&t, path, "fixed");
     assert_int_equal(dc_kube_token_refresh(&t, &err), -1); /* The file has never existed. */
     assert_int_equal(err.kind, DC_UNAVAILABLE);
     dc_err_clear(&err);
@@ -79,7 +79,7 @@ TEST(an_unchanged_token_file_is_read_again_only_after_invalidation)
     const char *before;
 
     put("same");
-    assert_int_equal(dc_kube_token_init(&t, path, NULL, &err), 0);
+    dc_kube_token_init(&t, path, NULL);
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     before = t.text;
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
@@ -97,11 +97,11 @@ TEST(a_literal_token_needs_no_file)
     struct dc_kube_token t;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_kube_token_init(&t, NULL, "fixed", &err), 0);
+    dc_kube_token_init(&t, NULL, "fixed");
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_string_equal(t.text, "fixed");
     dc_kube_token_done(&t);
-    assert_int_equal(dc_kube_token_init(&t, NULL, NULL, &err), 0);
+    dc_kube_token_init(&t, NULL, NULL);
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_null(t.text);
     dc_kube_token_done(&t);
