@@ -6,15 +6,16 @@
 #include "base/text/json.h"
 
 /*
- * Return a new condition, or NULL if out of memory. `before` is the previous array of
- * conditions or NULL, whose timestamps are kept if nothing changed. `now` is an RFC 3339 time.
+ * Return a new condition, or NULL if its text is not valid UTF-8. `before` is the previous
+ * array of conditions or NULL, whose timestamps are kept if nothing changed. `now` is an
+ * RFC 3339 time.
  */
 json_t *dc_condition_make(const char *type, bool is, const char *reason, const char *message,
                           const json_t *before, const char *now);
 
 /*
  * Add or replace a condition in `status`, without CDI's lastHeartbeatTime. `value` is "True",
- * "False" or "Unknown". Returns false if out of memory.
+ * "False" or "Unknown". Returns false if `status` is NULL or the text is not valid UTF-8.
  */
 bool dc_condition_put(json_t *status, const char *type, const char *value, const char *reason,
                       const char *message, const char *now);

@@ -17,8 +17,5 @@ bool dc_is_prune_mark(const char *key);
  * Returns `object`, which may be NULL.
  */
 json_t *dc_remove_prune_marks(json_t *object);
-/*
- * Return a merge patch that removes the tracking markers, or NULL if there are none or memory
- * runs out.
- */
+/* Return a merge patch that removes the tracking markers, or NULL if there are none. */
 json_t *dc_prune_marks_patch(const json_t *object);

@@ -37,7 +37,7 @@ void dc_ignored_add_unknown(struct dc_ignored *all, const json_t *object, const 
 
 /*
  * Append the condition to `status` if any setting is ignored, and return `status`. `object`
- * supplies the previous timestamps. Frees `status` and returns NULL if out of memory.
+ * supplies the previous timestamps. Frees `status` and returns NULL if the text is not UTF-8.
  */
 json_t *dc_ignored_report(const struct dc_ignored *all, json_t *status, const json_t *object,
                           const char *now);

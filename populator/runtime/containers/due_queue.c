@@ -5,8 +5,9 @@
  */
 #include "runtime/containers/due_queue.h"
 
-#include <assert.h>
 #include <stdlib.h>
+
+#include "base/system/required_memory.h"
 
 static bool is_before(const struct dc_due *a, const struct dc_due *b)
 {
@@ -34,22 +35,12 @@ static void sift_item(struct dc_due_queue *q, struct dc_due *item, size_t place)
     put_at(q, item, place);
 }
 
-bool dc_due_reserve(struct dc_due_queue *q, size_t n)
-{
-    if (n <= q->room)
-        return true;
-
-    struct dc_due **heap = reallocarray(q->heap, 2 * n + 1, sizeof(struct dc_due *));
-    if (!heap)
-        return false;
-    q->heap = heap;
-    q->room = 2 * n;
-    return true;
-}
-
 void dc_due_set(struct dc_due_queue *q, struct dc_due *item, uint64_t ms)
 {
-    assert(item->place || q->n < q->room);
+    if (!item->place && q->n == q->room) {
+        q->room = 2 * q->room + 2;
+        q->heap = dc_xreallocarray(q->heap, q->room + 1, sizeof(struct dc_due *));
+    }
     item->ms = ms;
     item->serial = q->serial++;
     sift_item(q, item, item->place ? item->place : ++q->n);

@@ -21,11 +21,6 @@ struct dc_due_queue {
     uint64_t serial;
 };
 
-/*
- * Reserve space for `n` items, so that no other operation can fail. Returns false if out of
- * memory.
- */
-bool dc_due_reserve(struct dc_due_queue *q, size_t n);
 /* Insert the item, or change its due time if it is already queued. */
 void dc_due_set(struct dc_due_queue *q, struct dc_due *item, uint64_t ms);
 /* Remove the item if it is queued. */

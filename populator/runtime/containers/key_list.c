@@ -5,6 +5,8 @@
 #include <search.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
+
 static int compare_keys(const void *a, const void *b)
 {
     const struct dc_key_item *x = a, *y = b;
@@ -20,18 +22,16 @@ struct dc_key_item *dc_key_list_find(const struct dc_key_list *list, const char 
     return at ? *at : NULL;
 }
 
-bool dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key)
+void dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key)
 {
     item->key = key;
-    if (!tsearch(item, &list->tree, compare_keys))
-        return false;
+    dc_xcheck(tsearch(item, &list->tree, compare_keys));
     item->prev = NULL;
     item->next = list->first;
     if (item->next)
         item->next->prev = item;
     list->first = item;
     list->count++;
-    return true;
 }
 
 void dc_key_list_remove(struct dc_key_list *list, struct dc_key_item *item)

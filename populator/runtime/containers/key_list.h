@@ -24,9 +24,6 @@ struct dc_key_list {
 
 /* Return the item with this key, or NULL. */
 struct dc_key_item *dc_key_list_find(const struct dc_key_list *list, const char *key);
-/*
- * Insert an item at the front. Its key must be unique, and must not change. Returns false if
- * out of memory.
- */
-bool dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key);
+/* Insert an item at the front. Its key must be unique, and must not change. */
+void dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key);
 void dc_key_list_remove(struct dc_key_list *list, struct dc_key_item *item);

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "base/system/required_memory.h"
+
 #define BUCKETS_FIRST 16
 
 /* Mix in the high bits, because the low bits of an FNV hash depend on few input bits. */
@@ -24,10 +26,8 @@ static void push_link(struct dc_map_link **bucket, struct dc_map_link *link)
 static void grow_map(struct dc_map *map)
 {
     const size_t n = map->buckets ? map->n_buckets * 2 : BUCKETS_FIRST;
-    struct dc_map_link **buckets = calloc(n, sizeof(struct dc_map_link *));
+    struct dc_map_link **buckets = dc_xcalloc(n, sizeof(struct dc_map_link *));
 
-    if (!buckets)
-        return;
     for (struct dc_map_link *link = dc_map_next(map, NULL), *next; link; link = next) {
         next = dc_map_next(map, link);
         push_link(&buckets[bucket_of(link->hash, n)], link);
@@ -35,7 +35,6 @@ static void grow_map(struct dc_map *map)
     free(map->buckets);
     map->buckets = buckets;
     map->n_buckets = n;
-    map->only = NULL;
 }
 
 void dc_map_add(struct dc_map *map, struct dc_map_link *link, uint64_t hash)
@@ -43,7 +42,7 @@ void dc_map_add(struct dc_map *map, struct dc_map_link *link, uint64_t hash)
     if (map->count >= 2 * map->n_buckets)
         grow_map(map);
     link->hash = hash;
-    push_link(map->buckets ? &map->buckets[bucket_of(hash, map->n_buckets)] : &map->only, link);
+    push_link(&map->buckets[bucket_of(hash, map->n_buckets)], link);
     map->count++;
 }
 
@@ -58,7 +57,7 @@ void dc_map_remove(struct dc_map *map, struct dc_map_link *link)
 struct dc_map_link *dc_map_find(const struct dc_map *map, const struct dc_map_link *link,
                                 uint64_t hash)
 {
-    struct dc_map_link *at = map->only;
+    struct dc_map_link *at = NULL;
 
     if (link)
         at = link->next;
@@ -73,8 +72,6 @@ struct dc_map_link *dc_map_next(const struct dc_map *map, const struct dc_map_li
 {
     if (link && link->next)
         return link->next;
-    if (!map->buckets)
-        return link ? NULL : map->only;
     for (size_t i = link ? bucket_of(link->hash, map->n_buckets) + 1 : 0; i < map->n_buckets;
          i++)
         if (map->buckets[i])

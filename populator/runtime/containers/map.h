@@ -12,14 +12,12 @@ struct dc_map_link {
     uint64_t hash;
 };
 
-/* A zeroed struct is an empty map. It must not be moved afterwards. */
+/* A zeroed struct is an empty map. */
 struct dc_map {
-    struct dc_map_link **buckets; /* If NULL, `only` is the single bucket. */
-    struct dc_map_link *only;
+    struct dc_map_link **buckets;
     size_t n_buckets, count;
 };
 
-/* Insert a link. This cannot fail: if memory runs out, the chains just get longer. */
 void dc_map_add(struct dc_map *map, struct dc_map_link *link, uint64_t hash);
 void dc_map_remove(struct dc_map *map, struct dc_map_link *link);
 /*

@@ -10,6 +10,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/backoff.h"
 #include "decant/log.h"
 #include "runtime/certs/cert_secrets.h"
@@ -129,9 +130,8 @@ static void report_failure(const struct dc_turn *t)
     if (r->failure_event)
         send_event(t, t->object, true, r->failure_event, t->failure.msg);
     if (!e->last_error)
-        e->last_error = malloc(sizeof *e->last_error);
-    if (e->last_error)
-        *e->last_error = t->failure;
+        e->last_error = dc_xmalloc(sizeof *e->last_error);
+    *e->last_error = t->failure;
     e->entries->retries++;
 }
 
@@ -472,15 +472,10 @@ static int start_request(struct dc_turn *t, size_t i, const struct dc_turn *firs
 static bool start_requests(struct dc_turn *t, const struct dc_turn *first)
 {
     const size_t n = t->out.n_requests;
-    struct dc_err err = {0};
 
-    t->calls = calloc(n + 1, sizeof *t->calls);
-    t->answers = t->calls ? calloc(n + 1, sizeof *t->answers) : NULL;
-    if (!t->answers) {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "requests");
-        fail_turn(t, &err);
-        return false;
-    }
+    t->calls = dc_xcalloc(n, sizeof *t->calls);
+    /* view->answers can be dereferenced even if there is only a job. */
+    t->answers = dc_xcalloc(n + 1, sizeof *t->answers);
     for (size_t i = 0; i < n; i++) {
         t->answers[i].answer = DC_KUBE_INVALID;
         t->waiting += start_request(t, i, first) == 0;
@@ -524,23 +519,19 @@ static void run_stages(struct dc_turn *t)
 
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out)
 {
-    struct dc_turn *t = calloc(1, sizeof *t);
+    struct dc_turn *t = dc_xcalloc(1, sizeof *t);
     struct dc_err err = {0};
 
-    if (!t || !dc_outcome_only_reads(out))
+    if (!dc_outcome_only_reads(out))
         dc_list_slot_release(e);
-    if (!t) {
-        dc_outcome_done(out);
-        e->busy = e->again = false;
-        queue_entry(e, back_off(&after_failure, &e->failures));
-        return;
-    }
     t->entry = e;
     t->out = *out;
     t->object = json_incref((json_t *)(uintptr_t)object);
     e->turn = t;
     if (out->incomplete) {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "outcome of a reconcile");
+        (void)dc_fail(
+            &err, DC_INTERNAL, 0,
+            "cannot build the status or a request: a value is missing or not valid UTF-8");
         fail_turn(t, &err);
     }
     run_stages(t);

@@ -27,7 +27,7 @@
 
 struct pod_parser {
     struct dc_json_span metadata, spec, status;
-    bool failed; /* A value was invalid JSON, or memory ran out. */
+    bool failed; /* A value was missing or invalid. */
 };
 
 static void put_value(struct pod_parser *r, json_t *to, const char *key, json_t *value)
@@ -92,7 +92,6 @@ static json_t *read_volumes(struct pod_parser *r)
                                           json_pack("{so sb}", "claim", claim, "readOnly",
                                                     dc_span_is_true(read_only))) != 0;
     }
-    r->failed |= !volumes;
     return cost <= NAMES_MAX ? dc_steal(volumes) : NULL;
 }
 
@@ -146,8 +145,9 @@ static void put_claims(struct pod_parser *r, json_t *spec, json_t *volumes)
     json_object_foreach (volumes, name, volume) {
         json_t *claim = json_object_get(volume, "claim");
 
-        r->failed |= json_array_append(claims, claim) != 0 ||
-                     (!is_read_only(volume) && json_array_append(written, claim) != 0);
+        json_array_append(claims, claim);
+        if (!is_read_only(volume))
+            json_array_append(written, claim);
     }
     put_value(r, spec, "claims", claims);
     put_value(r, spec, "written", written);
@@ -215,7 +215,7 @@ static void add_server_fields(struct pod_parser *r, json_t *pod)
         json_t *container = json_object();
 
         copy_member(r, container, each, "ports");
-        r->failed |= !dc_json_append(json_object_get(pod, "spec"), "containers", container);
+        dc_json_append(json_object_get(pod, "spec"), "containers", container);
     }
 }
 
@@ -322,7 +322,8 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     if (is_worker(labels)) {
         if (dc_kube_parse(text.at, text.len, &pod, err) != 0)
             return -1;
-        r.failed |= !r.spec.at && !dc_json_put(pod, "spec", json_object());
+        if (!r.spec.at)
+            put_value(&r, pod, "spec", json_object());
     } else if (is_ours || is_bundled || is_reader || !volumes ||
                json_object_size(volumes) > 0) {
         r.status = dc_span_member(text, "status");
@@ -337,7 +338,7 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     if (pod)
         put_claims(&r, json_object_get(pod, "spec"), volumes);
     if (r.failed || !r.metadata.at)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod");
     *ret = dc_steal(pod);
     return 0;
 }

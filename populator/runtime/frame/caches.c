@@ -11,6 +11,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 #include "kube/object.h"
 #include "runtime/containers/map.h"
@@ -61,19 +62,6 @@ struct dc_caches {
     void *arg;
 };
 
-/*
- * Abort if an allocation failed. An object missing from an index would look deleted, and a lost
- * change would never be reconciled.
- */
-static void *require_memory(void *memory)
-{
-    if (!memory) {
-        dc_log(DC_LOG_ERROR, "control", "exiting: out of memory while updating an index");
-        abort();
-    }
-    return memory;
-}
-
 static const char *or_empty(const char *text)
 {
     return text ? text : "";
@@ -101,7 +89,7 @@ static void record_guest_pod(struct dc_caches *c, const json_t *pod)
         return;
     if (!c->guests)
         c->guests = json_object();
-    (void)require_memory(dc_json_put(c->guests, dc_uid(pod), json_true()) ? c : NULL);
+    dc_json_put(c->guests, dc_uid(pod), json_true());
 }
 
 static bool is_users_pod(const struct cached_kind *k, const json_t *object)
@@ -145,7 +133,7 @@ static void add_dependency_hash(struct dc_caches *c, uint64_t mark)
 {
     if (c->n_marks == c->marks_max) {
         c->marks_max = 2 * c->marks_max + 16;
-        c->marks = require_memory(reallocarray(c->marks, c->marks_max, sizeof *c->marks));
+        c->marks = dc_xreallocarray(c->marks, c->marks_max, sizeof *c->marks);
     }
     c->marks[c->n_marks++] = mark;
 }
@@ -201,7 +189,7 @@ static void add_row(struct dc_keys *keys, const char *ns, const char *text)
             return;
     for (size_t i = 0; i < DC_LEN(texts); i++)
         size += strlen(texts[i]) + 1;
-    row = require_memory(malloc(size));
+    row = dc_xmalloc(size);
 
     char *at = row->texts;
     for (size_t i = 0; i < DC_LEN(texts); i++)
@@ -253,7 +241,7 @@ static struct index *ensure_index(struct dc_caches *c, const struct dc_lookup *l
         if (index->keys == lookup->index.keys &&
             strcmp(or_empty(index->label), or_empty(lookup->label)) == 0)
             return index;
-    index = require_memory(malloc(sizeof *index));
+    index = dc_xmalloc(sizeof *index);
     *index = (struct index){
         .keys = lookup->index.keys,
         .label = lookup->label,
@@ -284,8 +272,8 @@ size_t dc_caches_find(struct dc_caches *c, const struct dc_lookup *lookup, json_
         if (!has_key(row, lookup->ns, lookup->text) ||
             !dc_kube_cache_version(cache, row->texts))
             continue;
-        if (ret && json_array_append(ret, dc_kube_cache_by_uid(cache, row->texts)) != 0)
-            return SIZE_MAX;
+        if (ret)
+            json_array_append(ret, dc_kube_cache_by_uid(cache, row->texts));
         n++;
     }
     return n;
@@ -386,7 +374,7 @@ void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
     if (strcmp(or_empty(ca), or_empty(c->gateway_ca)) == 0)
         return;
     free(c->gateway_ca);
-    c->gateway_ca = ca ? require_memory(strdup(ca)) : NULL;
+    c->gateway_ca = ca ? dc_xstrdup(ca) : NULL;
     add_dependency_hash(c, dc_dependency_hash(DC_READ_CA, 0, NULL, NULL));
     notify_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
 }
@@ -558,12 +546,11 @@ const char *dc_caches_version(const struct dc_caches *c, const struct dc_kube_re
 
 struct dc_caches *dc_caches_new(struct dc_runtime *runtime)
 {
-    struct dc_caches *c = calloc(1, sizeof *c);
+    struct dc_caches *c = dc_xcalloc(1, sizeof *c);
 
-    for (size_t i = 0; c && i < DC_KUBE_KINDS; i++)
+    for (size_t i = 0; i < DC_KUBE_KINDS; i++)
         c->kinds[i] = (struct cached_kind){.all = c, .kind = (enum dc_kube_kind)i};
-    if (c)
-        c->runtime = runtime;
+    c->runtime = runtime;
     return c;
 }
 
@@ -589,22 +576,27 @@ void dc_caches_free(struct dc_caches *c)
     free(c);
 }
 
-static int create_unwatched_cache(struct cached_kind *k, struct dc_err *err)
+static const struct dc_kube_cache *ensure_unwatched_cache(struct cached_kind *k)
 {
+    if (k->unwatched)
+        return k->unwatched;
     const struct dc_kube_watch_spec spec = dc_kind_spec(k->kind, NULL);
     const struct dc_kube_cache_events events = {on_changed, k};
 
-    if (dc_kube_cache_new(k->kind, spec.trim, &events, &k->unwatched, err) != 0)
-        return -1;
-    return spec.packed ? dc_kube_cache_pack(k->unwatched, spec.packed, err) : 0;
+    k->unwatched = dc_kube_cache_new(k->kind, spec.trim, &events);
+    if (spec.packed)
+        dc_kube_cache_pack(k->unwatched, spec.packed);
+    return k->unwatched;
 }
 
 int dc_caches_watch_kind(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *err)
 {
     struct cached_kind *k = &c->kinds[kind];
 
-    if (!c->runtime || k->lacking)
-        return k->unwatched ? 0 : create_unwatched_cache(k, err);
+    if (!c->runtime || k->lacking) {
+        ensure_unwatched_cache(k);
+        return 0;
+    }
     if (k->watch) {
         dc_kube_watch_retry_missing_kind(k->watch, true);
         return 0;
@@ -644,13 +636,12 @@ bool dc_caches_have_kind(const struct dc_caches *c, enum dc_kube_kind kind)
 const struct dc_kube_cache *dc_caches_get_cache(struct dc_caches *c, enum dc_kube_kind kind)
 {
     struct cached_kind *k = &c->kinds[kind];
-    struct dc_err err = {0};
 
     if (k->watch)
         return dc_kube_watch_cache(k->watch);
     /* Fails if no controller has declared this kind in its table. */
     assert(!c->runtime || k->lacking);
-    return require_memory(dc_caches_watch_kind(c, kind, &err) == 0 ? k->unwatched : NULL);
+    return ensure_unwatched_cache(k);
 }
 
 json_t *dc_caches_sorted(const struct dc_caches *c, enum dc_kube_kind kind)

@@ -79,8 +79,8 @@ struct dc_listener {
 };
 
 /*
- * Create the caches, or return NULL if out of memory. If `runtime` is NULL, nothing is watched,
- * and dc_caches_put() supplies the objects.
+ * Create the caches. If `runtime` is NULL, nothing is watched, and dc_caches_put() supplies the
+ * objects.
  */
 struct dc_caches *dc_caches_new(struct dc_runtime *runtime);
 /* Stop all watches and free `caches`, which may be NULL. */
@@ -143,10 +143,7 @@ struct dc_lookup {
     const char *label, *ns, *text;
 };
 #define DC_ANY_VALUE "\n" /* Index key that matches any value of a label. */
-/*
- * Count the matching objects, and append them to the array `ret` unless it is NULL. Returns
- * SIZE_MAX if out of memory.
- */
+/* Count the matching objects, and append them to the array `ret` unless it is NULL. */
 size_t dc_caches_find(struct dc_caches *caches, const struct dc_lookup *lookup, json_t *ret,
                       uint64_t *ret_mark);
 
@@ -166,9 +163,9 @@ json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
 json_t *dc_caches_unsandboxed_nodes(struct dc_caches *caches);
 
 /*
- * Return a JSON object for conclusions that hold only if no pod has been missed, or NULL if out
- * of memory. It is emptied whenever the pods are listed again, since a list does not show those
- * that have come and gone. Changes to it trigger no reconcile.
+ * Return a JSON object for conclusions that hold only if no pod has been missed. It is emptied
+ * whenever the pods are listed again, since a list does not show those that have come and gone.
+ * Changes to it trigger no reconcile.
  */
 json_t *dc_caches_get_pod_history(struct dc_caches *caches);
 /* Whether the kind's watch is delivering changes at this moment. */

@@ -212,9 +212,8 @@ static json_t *copy_without_health(const json_t *status)
     (void)json_object_del(copy, "conditions");
     json_array_foreach (json_object_get(status, "conditions"), i, condition)
         if (!dc_json_text_is(condition, "type", RECONCILING) &&
-            !dc_json_text_is(condition, "type", STALLED) &&
-            !dc_json_append(copy, "conditions", json_incref(condition)))
-            return NULL;
+            !dc_json_text_is(condition, "type", STALLED))
+            dc_json_append(copy, "conditions", json_incref(condition));
     return dc_steal(copy);
 }
 
@@ -233,8 +232,10 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
         kind == DC_KUBE_DATAVOLUME ? NULL : dc_json_at(object, "metadata.generation");
     const struct health_verdict verdict = evaluate_health(kind, object, status, is_failing);
 
-    if (!whole || (generation && json_object_set(whole, GENERATION, generation) != 0))
+    if (!whole)
         return NULL;
+    if (generation)
+        json_object_set(whole, GENERATION, generation);
     if (verdict.health == CURRENT)
         return dc_steal(whole);
 

@@ -12,9 +12,9 @@
 #include "runtime/frame/reconciler.h"
 
 /*
- * Return a copy of `status` with the health fields added, or NULL if `status` is NULL or memory
- * runs out. `object` is the stored object, or NULL for a kind without a spec. `is_failing` is
- * as in struct dc_outcome, and `now` is an RFC 3339 time.
+ * Return a copy of `status` with the health fields added, or NULL if `status` is NULL or a
+ * message is not valid UTF-8. `object` is the stored object, or NULL for a kind without a spec.
+ * `is_failing` is as in struct dc_outcome, and `now` is an RFC 3339 time.
  */
 json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t *status,
                       bool is_failing, const char *now);

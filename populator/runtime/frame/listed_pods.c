@@ -2,10 +2,10 @@
 /* runtime/frame/listed_pods.c - shortens a pod's text before parsing it. */
 #include "runtime/frame/listed_pods.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "kube/parse_object.h"
 #include "runtime/frame/cached_pod.h"
@@ -55,9 +55,8 @@ static int mark_reader(json_t *pod, struct dc_json_span text, struct dc_err *err
         return 0;
     if (dc_read_pod(NULL, text, &cached, err) != 0)
         return -1;
-    if (dc_get_reader_anchor(cached) &&
-        !dc_json_put(json_object_get(pod, "spec"), "isReader", json_true()))
-        return dc_fail(err, DC_NO_MEMORY, 0, "a reader pod");
+    if (dc_get_reader_anchor(cached))
+        dc_json_put(json_object_get(pod, "spec"), "isReader", json_true());
     return 0;
 }
 
@@ -65,20 +64,18 @@ static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
                         struct dc_err *err)
 {
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
-    dc_autofree char *brief = malloc(text.len);
+    dc_autofree char *brief = dc_xmalloc(text.len);
     dc_autojson json_t *pod = NULL;
     size_t len = text.len;
 
     (void)arg;
-    if (!brief)
-        return dc_fail(err, DC_NO_MEMORY, 0, "text of a pod");
     memcpy(brief, text.at, len);
     for (size_t i = 0; i < DC_LEN(lists); i++)
         len = empty_array(brief, len, lists[i]);
     if (dc_kube_parse(brief, len, &pod, err) != 0 || mark_reader(pod, text, err) != 0)
         return -1;
     if (!add_containers(pod, get_spec_member(text, "containers")))
-        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod");
     *ret = dc_steal(pod);
     return 0;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/condition.h"
 #include "runtime/frame/reconciler.h"
@@ -139,12 +140,8 @@ void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *reques
         out->incomplete |= !exclude_from_backups(body);
     r.body = has_body || body ? hold_value(out, body) : NULL;
 
-    struct dc_kube_request *all = reallocarray(out->requests, out->n_requests + 1, sizeof r);
-    out->incomplete |= !all;
-    if (!all)
-        return;
-    all[out->n_requests++] = r;
-    out->requests = all;
+    out->requests = dc_xreallocarray(out->requests, out->n_requests + 1, sizeof r);
+    out->requests[out->n_requests++] = r;
 }
 
 void dc_read(struct dc_outcome *out, enum dc_kube_kind kind, const char *ns, const char *name)
@@ -214,6 +211,14 @@ void dc_wake_in(struct dc_outcome *out, uint64_t ms)
 {
     if (ms > 0 && (out->wake_ms == 0 || ms < out->wake_ms))
         out->wake_ms = ms;
+}
+
+bool dc_wait_until(struct dc_outcome *out, const struct dc_view *v, uint64_t due_ms)
+{
+    if (v->now_ms >= due_ms)
+        return false;
+    dc_wake_in(out, due_ms - v->now_ms);
+    return true;
 }
 
 bool dc_is_overdue(struct dc_outcome *out, const struct dc_view *v, const char *what,

@@ -107,14 +107,15 @@ struct dc_outcome {
     json_t *held;
     const char *awaited;
     uint64_t awaited_since_ms;
-    bool incomplete; /* Memory ran out, so the outcome must not be applied. */
+    /* A value was missing or not valid UTF-8, so the outcome must not be applied. */
+    bool incomplete;
 };
 /* Free an outcome. Only tests need this, since the runtime frees its own. */
 void dc_outcome_done(struct dc_outcome *out);
 
 /*
  * Set the new status. This and the following functions take ownership of their non-const json_t
- * argument. If it is NULL because memory ran out, the reconcile fails and nothing is applied.
+ * argument. If it is NULL, as after invalid UTF-8, the reconcile fails and nothing is applied.
  */
 void dc_set_status(struct dc_outcome *out, json_t *status);
 /*
@@ -161,6 +162,8 @@ void dc_start_job(struct dc_outcome *out, struct dc_side_job *job);
  * ignored.
  */
 void dc_wake_in(struct dc_outcome *out, uint64_t ms);
+/* If `due_ms` is later than v->now_ms, requeue for that time and return true. */
+bool dc_wait_until(struct dc_outcome *out, const struct dc_view *v, uint64_t due_ms);
 /*
  * Track a wait, identified by the static string `what`, and requeue for its timeout. Returns
  * true once consecutive reconciles have waited for `limit_ms`. A controller restart resets the
@@ -255,7 +258,7 @@ void dc_wake(struct dc_work *work, const struct dc_reconciler *r, const char *ke
 void dc_interrupt_job(struct dc_work *work, const struct dc_reconciler *r, const char *key);
 /*
  * Like dc_wake(), but create a missing entry, which requires `outlives`. Returns the entry's
- * state, or NULL if out of memory.
+ * state.
  */
 void *dc_wake_or_add(struct dc_work *work, const struct dc_reconciler *r, const char *key);
 /*

@@ -170,7 +170,7 @@ static void end_operation(const struct dc_view *v, const struct operation *opera
                               "To repeat the operation, create an object with another name";
 
     dc_set_condition(out, v, object, operation->condition, false, REASON, message);
-    out->incomplete |= !dc_json_put(out->status, "phase", json_string(operation->final_phase));
+    dc_json_put(out->status, "phase", json_string(operation->final_phase));
     /* status.stopped would block other restores of the workload. */
     (void)json_object_del(out->status, "stopped");
     /* status.fenced would keep the workload's pods from starting. */

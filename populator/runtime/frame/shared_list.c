@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 
 struct dc_shared_list {
@@ -36,10 +37,8 @@ int dc_shared_list_start(struct dc_kube *kube, const struct dc_kube_request *req
                          unsigned *in_flight, struct dc_list_receiver *receiver,
                          struct dc_err *err)
 {
-    dc_autofree struct dc_shared_list *list = calloc(1, sizeof *list);
+    dc_autofree struct dc_shared_list *list = dc_xcalloc(1, sizeof *list);
 
-    if (!list)
-        return dc_fail(err, DC_NO_MEMORY, 0, "request");
     if (dc_kube_start(kube, request, deliver_response, list, &list->call, err) != 0)
         return -1;
     list->in_flight = in_flight;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
+
 #define UNANSWERED_MAX 3
 
 bool dc_is_refusal(const struct dc_view *v, const struct dc_answer *a)
@@ -62,12 +64,8 @@ const json_t *dc_view_hold(struct dc_view *v, json_t *value)
 void *dc_view_alloc(struct dc_view *v, size_t n, size_t size)
 {
     struct dc_view_block *block =
-        n <= SIZE_MAX / 2 / size ? calloc(1, sizeof *block + n * size) : NULL;
+        dc_xcheck(n <= SIZE_MAX / 2 / size ? dc_xcalloc(1, sizeof *block + n * size) : NULL);
 
-    if (!block) {
-        v->incomplete = true;
-        return NULL;
-    }
     block->next = v->blocks;
     v->blocks = block;
     return block->data;
@@ -76,14 +74,8 @@ void *dc_view_alloc(struct dc_view *v, size_t n, size_t size)
 static void record_dependency(struct dc_view *v, uint64_t mark)
 {
     if (v->n_reads == v->reads_max) {
-        const size_t max = 2 * v->reads_max + 32;
-        uint64_t *reads = reallocarray(v->reads, max, sizeof *reads);
-
-        v->incomplete |= !reads;
-        if (!reads)
-            return;
-        v->reads = reads;
-        v->reads_max = max;
+        v->reads_max = 2 * v->reads_max + 32;
+        v->reads = dc_xreallocarray(v->reads, v->reads_max, sizeof *v->reads);
     }
     v->reads[v->n_reads++] = mark;
 }
@@ -170,9 +162,8 @@ static int compare_names(const void *a, const void *b)
 static const json_t *hold_sorted(struct dc_view *v, json_t *objects)
 {
     const size_t n = json_array_size(objects);
-    dc_autofree struct named_object *all = n > 1 ? calloc(n, sizeof *all) : NULL;
+    dc_autofree struct named_object *all = n > 1 ? dc_xcalloc(n, sizeof *all) : NULL;
 
-    v->incomplete |= n > 1 && !all;
     for (size_t i = 0; all && i < n; i++) {
         json_t *object = json_incref(json_array_get(objects, i));
 
@@ -195,7 +186,6 @@ static size_t query_index(struct dc_view *v, const struct dc_lookup *lookup, jso
 
     const size_t n = dc_caches_find(v->caches, lookup, ret, &mark);
     record_dependency(v, mark);
-    v->incomplete |= n == SIZE_MAX;
     return n;
 }
 
@@ -273,10 +263,8 @@ const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind)
         return hold_object(v, objects);
     objects = json_array();
     for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
-        v->incomplete |= json_array_append(objects, dc_kube_cache_object(it)) != 0;
-    if (!hold_sorted(v, objects))
-        return NULL;
-    if (!v->incomplete)
-        dc_caches_keep_sorted(v->caches, kind, objects);
+        json_array_append(objects, dc_kube_cache_object(it));
+    hold_sorted(v, objects);
+    dc_caches_keep_sorted(v->caches, kind, objects);
     return objects;
 }

@@ -68,7 +68,7 @@ struct dc_view {
     size_t n_reads, reads_max;
     const char *awaited; /* The current wait; see dc_is_overdue(). */
     uint64_t awaited_since_ms;
-    bool incomplete; /* Memory ran out, so the outcome is discarded. */
+    bool incomplete; /* dc_view_hold() was given NULL, so the outcome is discarded. */
 };
 
 /*
@@ -147,8 +147,5 @@ void dc_view_subscribe(struct dc_view *v, const char *topic);
 
 /* Take ownership of `value` until the view is closed, and return it. */
 const json_t *dc_view_hold(struct dc_view *v, json_t *value);
-/*
- * Return a zeroed array that is freed when the view is closed. If memory runs out, return NULL
- * and discard the outcome.
- */
+/* Return a zeroed array that is freed when the view is closed. */
 void *dc_view_alloc(struct dc_view *v, size_t n, size_t size);

@@ -11,6 +11,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 #include "runtime/frame/health.h"
 #include "runtime/frame/restored_objects.h"
@@ -46,39 +47,25 @@ static struct dc_entry_head *find_entry(const struct dc_entries *all, const char
     return NULL;
 }
 
-/* Create a queue entry, or return NULL if out of memory. */
 static struct dc_entry_head *add_entry(struct dc_entries *all, const char *key)
 {
     const size_t state_size = all->reconciler->state_size, key_size = strlen(key) + 1;
-    struct dc_entry_head *e = dc_due_reserve(&all->queue, all->by_key.count + 1)
-                                  ? calloc(1, sizeof *e + state_size + key_size)
-                                  : NULL;
+    struct dc_entry_head *e = dc_xcalloc(1, sizeof *e + state_size + key_size);
 
-    if (!e)
-        return NULL;
     e->entries = all;
     memcpy((char *)e->state + state_size, key, key_size);
     dc_map_add(&all->by_key, &e->by_key, dc_hash_text(key));
     return e;
 }
 
-/*
- * Queue a reconcile, creating the entry if needed. Exit if memory runs out, since the object
- * would otherwise never be reconciled.
- */
+/* Queue a reconcile, creating the entry if needed. */
 static struct dc_entry_head *wake_or_add(struct dc_entries *all, const char *key)
 {
     struct dc_entry_head *e = find_entry(all, key);
-    struct dc_err err = {0};
 
     if (!e)
         e = add_entry(all, key);
-    if (e) {
-        dc_entry_wake(e);
-    } else {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "entries of %s", all->work->controller->name);
-        dc_runtime_fail(all->work->runtime, &err);
-    }
+    dc_entry_wake(e);
     return e;
 }
 
@@ -114,28 +101,24 @@ static int compare_hashes(const void *a, const void *b)
     return (one > other) - (one < other);
 }
 
-/*
- * Replace the entry's dependencies with the lookups that the view recorded. Returns false if
- * out of memory.
- */
-static bool store_dependencies(struct dc_entry_head *e, struct dc_view *v)
+/* Replace the entry's dependencies with the lookups that the view recorded. */
+static void store_dependencies(struct dc_entry_head *e, struct dc_view *v)
 {
     size_t n = 0;
 
     clear_dependencies(e);
     if (v->n_reads == 0)
-        return true;
+        return;
     qsort(v->reads, v->n_reads, sizeof *v->reads, compare_hashes);
     for (size_t i = 0; i < v->n_reads; i++)
         if (n == 0 || v->reads[n - 1] != v->reads[i])
             v->reads[n++] = v->reads[i];
-    e->reads = calloc(n, sizeof *e->reads);
-    for (; e->reads && e->n_reads < n; e->n_reads++) {
+    e->reads = dc_xcalloc(n, sizeof *e->reads);
+    for (; e->n_reads < n; e->n_reads++) {
         e->reads[e->n_reads].entry = e;
         dc_map_add(&e->entries->work->readers, &e->reads[e->n_reads].by_mark,
                    v->reads[e->n_reads]);
     }
-    return e->reads;
 }
 
 /* --- Reacting to changes --- */
@@ -258,7 +241,8 @@ static void reconcile_entry(struct dc_entry_head *e, const json_t *object, uint6
     dc_turn_free(dc_steal(e->turn));
     e->awaited = out.awaited;
     e->awaited_since_ms = out.awaited_since_ms;
-    out.incomplete |= !store_dependencies(e, &v) || v.incomplete;
+    store_dependencies(e, &v);
+    out.incomplete |= v.incomplete;
     out.forget &= r->outlives;
     dc_turn_begin(e, object, &out);
 }
@@ -461,9 +445,7 @@ static int open_work(struct dc_work *w, const void *settings, struct dc_err *err
         if ((w->kinds & DC_KIND_BIT(kind)) &&
             dc_caches_watch_kind(w->runtime->caches, kind, err) != 0)
             return -1;
-    w->context = c->context_size > 0 ? calloc(1, c->context_size) : NULL;
-    if (c->context_size > 0 && !w->context)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controller %s", c->name);
+    w->context = c->context_size > 0 ? dc_xcalloc(1, c->context_size) : NULL;
     if (c->open && c->open(w->context, w, settings, err) != 0)
         return -1;
     for (size_t i = 0; i < c->n_watches; i++)
@@ -478,10 +460,8 @@ int dc_work_start(struct dc_runtime *rt, const struct dc_controller *c, const vo
                   struct dc_work **ret, struct dc_err *err)
 {
     dc_autofree struct dc_work *w =
-        calloc(1, sizeof *w + c->n_reconcilers * sizeof *w->entries);
+        dc_xcalloc(1, sizeof *w + c->n_reconcilers * sizeof *w->entries);
 
-    if (!w)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controller %s", c->name);
     w->controller = c;
     w->runtime = rt;
     dc_list_slots_init(w);
@@ -587,8 +567,7 @@ void *dc_wake_or_add(struct dc_work *w, const struct dc_reconciler *r, const cha
 {
     assert(r->outlives);
 
-    struct dc_entry_head *e = wake_or_add(get_reconciler_entries(w, r), key);
-    return e ? e->state : NULL;
+    return wake_or_add(get_reconciler_entries(w, r), key)->state;
 }
 
 void dc_wake_topic(struct dc_work *w, const char *topic)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "decant/log.h"
 #include "runtime/crd_owner.h"
@@ -276,9 +277,7 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
 
     while (entries[n].controller)
         n++;
-    all = calloc(1, sizeof *all + n * sizeof *all->slots);
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controllers");
+    all = dc_xcalloc(1, sizeof *all + n * sizeof *all->slots);
     all->runtime = rt;
     all->listener.changed = on_change;
     dc_caches_listen(rt->caches, &all->listener);

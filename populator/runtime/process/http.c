@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "runtime/process/loop_call.h"
 #include "runtime/process/scraper_access.h"
@@ -120,8 +121,7 @@ static int start_tls_server(struct dc_runtime_http *h, struct dc_err *err)
 {
     const struct dc_runtime *rt = h->runtime;
 
-    if (dc_scraper_access_new(rt->loop, rt->kube, &h->access, err) != 0)
-        return -1;
+    h->access = dc_scraper_access_new(rt->loop, rt->kube);
     h->tls = (struct dc_web_tls){rt->config->https_cert_dir, dc_authorize_scraper, h->access};
     return dc_web_start_tls(rt->config->https, h->tls_routes, &h->tls, &h->tls_web, err);
 }
@@ -130,10 +130,8 @@ int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
                           struct dc_controllers *controllers, struct dc_runtime_http **ret,
                           struct dc_err *err)
 {
-    struct dc_runtime_http *h = calloc(1, sizeof *h);
+    struct dc_runtime_http *h = dc_xcalloc(1, sizeof *h);
 
-    if (!h)
-        return dc_fail(err, DC_NO_MEMORY, 0, "HTTP endpoint");
     *h = (struct dc_runtime_http){
         .runtime = rt,
         .controllers = controllers,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "runtime/process/metric_totals.h"
@@ -56,10 +57,8 @@ static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
 
 int dc_runtime_metrics_new(struct dc_runtime_metrics **ret, struct dc_err *err)
 {
-    dc_autofree struct dc_runtime_metrics *m = calloc(1, sizeof *m);
+    dc_autofree struct dc_runtime_metrics *m = dc_xcalloc(1, sizeof *m);
 
-    if (!m)
-        return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     if (dc_program_metrics_new(families, DC_RUNTIME_FAMILIES, m->family, &m->process, &m->all,
                                err) != 0)
         return -1;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "rpc/rpc.h"
@@ -61,13 +61,11 @@ static char *make_gateway_dns_names(const struct dc_runtime_config *config)
     host = host ? host + 3 + six : "";
     size_t len =
         strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-");
-    name = strndup(host, six ? strcspn(host, "]") : len);
-    if (!name)
-        return NULL;
+    name = dc_xstrndup(host, six ? strcspn(host, "]") : len);
     bool address = inet_pton(six ? AF_INET6 : AF_INET, name, &ignored) == 1;
     if (!name[0] || (six && !address))
-        return dc_asprintf(SERVICE_NAMES, ns, ns, ns, ns);
-    return dc_asprintf(SERVICE_NAMES ",%s:%s", ns, ns, ns, ns, address ? "IP" : "DNS", name);
+        return dc_xasprintf(SERVICE_NAMES, ns, ns, ns, ns);
+    return dc_xasprintf(SERVICE_NAMES ",%s:%s", ns, ns, ns, ns, address ? "IP" : "DNS", name);
 }
 
 static void on_public_ca(void *arg, const char *ca)
@@ -176,14 +174,12 @@ static int start_shared_services(struct dc_runtime *rt, struct dc_err *err)
     };
 
     rt->caches = dc_caches_new(rt);
-    if (!rt->caches)
-        return dc_fail(err, DC_NO_MEMORY, 0, "caches");
     dc_caches_on_etcd_restore(rt->caches, end_process, rt);
     if (dc_runtime_metrics_new(&rt->metrics, err) != 0)
         return -1;
     dc_kube_on_exchange(rt->kube, dc_runtime_metrics_api, rt->metrics);
-    if (dc_kube_events_new(rt->kube, &events, &rt->events, err) != 0 ||
-        start_certs(rt, err) != 0)
+    rt->events = dc_kube_events_new(rt->kube, &events);
+    if (start_certs(rt, err) != 0)
         return -1;
     return start_leader(rt, err);
 }
@@ -191,10 +187,8 @@ static int start_shared_services(struct dc_runtime *rt, struct dc_err *err)
 int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
                    struct dc_kube *kube, struct dc_runtime **ret, struct dc_err *err)
 {
-    struct dc_runtime *rt = calloc(1, sizeof *rt);
+    struct dc_runtime *rt = dc_xcalloc(1, sizeof *rt);
 
-    if (!rt)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     *rt = (struct dc_runtime){.config = config,
                               .loop = loop,
                               .kube = kube,

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
@@ -50,7 +51,7 @@ static void fail_reviews(struct dc_scraper_access *a, const struct dc_err *err)
     finish_reviews(a, DC_REVIEW_FAILED);
 }
 
-/* Takes ownership of `review`, which is NULL if memory ran out. */
+/* Takes ownership of `review`, which is NULL if the token is not valid UTF-8. */
 static void send_review(struct dc_scraper_access *a, enum dc_kube_kind kind, json_t *review,
                         dc_kube_done_fn *done)
 {
@@ -60,7 +61,7 @@ static void send_review(struct dc_scraper_access *a, enum dc_kube_kind kind, jso
     struct dc_err err = {0};
 
     if (!body)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "review");
+        (void)dc_fail(&err, DC_BAD_INPUT, 0, "the token is not valid UTF-8");
     if (!body || dc_kube_start(a->kube, &request, done, a, &a->request, &err) != 0)
         fail_reviews(a, &err);
 }
@@ -110,8 +111,8 @@ static enum dc_review_result review_token(struct dc_scraper_access *a, const cha
     if (dc_loop_call_is_pending(&a->call))
         return DC_REVIEW_FAILED;
     dc_secret_free(&a->token);
-    a->token = strdup(token);
-    return a->token && dc_loop_call_run(&a->call, REVIEWS_MS) ? a->result : DC_REVIEW_FAILED;
+    a->token = dc_xstrdup(token);
+    return dc_loop_call_run(&a->call, REVIEWS_MS) ? a->result : DC_REVIEW_FAILED;
 }
 
 static bool is_well_formed(const char *token)
@@ -167,17 +168,13 @@ int dc_authorize_scraper(void *arg, const char *token, const char *client, struc
 
 /* --- Starting and stopping --- */
 
-int dc_scraper_access_new(struct dc_loop *loop, struct dc_kube *kube,
-                          struct dc_scraper_access **ret, struct dc_err *err)
+struct dc_scraper_access *dc_scraper_access_new(struct dc_loop *loop, struct dc_kube *kube)
 {
-    struct dc_scraper_access *a = calloc(1, sizeof *a);
+    struct dc_scraper_access *a = dc_xcalloc(1, sizeof *a);
 
-    if (!a)
-        return dc_fail(err, DC_NO_MEMORY, 0, "HTTPS endpoint");
     a->kube = kube;
     dc_loop_call_init(&a->call, loop, start_reviews);
-    *ret = a;
-    return 0;
+    return a;
 }
 
 void dc_scraper_access_cancel(struct dc_scraper_access *a)

@@ -14,8 +14,7 @@
 
 struct dc_scraper_access;
 
-int dc_scraper_access_new(struct dc_loop *loop, struct dc_kube *kube,
-                          struct dc_scraper_access **ret, struct dc_err *err);
+struct dc_scraper_access *dc_scraper_access_new(struct dc_loop *loop, struct dc_kube *kube);
 /*
  * The `authorize` function of struct dc_web_tls, whose `arg` is a struct dc_scraper_access.
  * Call it from one thread, which is not the event loop's.

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/duration.h"
 #include "decant/cleanup.h"
 
@@ -190,12 +191,10 @@ static int parse_zone_prefix(char **text, struct dc_schedule *s, struct dc_err *
 
 int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *err)
 {
-    dc_autofree char *copy = strdup(text);
+    dc_autofree char *copy = dc_xstrdup(text);
     struct dc_schedule s = {.timed = true};
     char *at = copy;
 
-    if (!copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "schedule");
     at += strspn(at, " \t");
     for (size_t n = strlen(at); n > 0 && (at[n - 1] == ' ' || at[n - 1] == '\t'); n--)
         at[n - 1] = '\0';

@@ -17,7 +17,7 @@
 /*
  * Adds the selector to a new PVC that Decant will populate. Every PVC that Decant creates,
  * prints or stores in a backup passes through here. A PVC that specifies its own PV or selector
- * is left unchanged. Returns false if out of memory, or if `claim` is NULL.
+ * is left unchanged. Returns false if `claim` is NULL, or needs a selector but has no spec.
  */
 bool dc_exclude_existing_volumes(json_t *claim);
 /* Removes that selector from a PVC that somebody else will provision. Other terms stay. */

@@ -44,8 +44,7 @@ const json_t *dc_list_kept_volumes(struct dc_view *view, const char *ns)
 
     json_array_foreach (volumes, i, volume)
         if (dc_volume_is_kept(volume, view->config->volumes_ns, &reason))
-            view->incomplete |=
-                json_array_append_new(records, dc_record_kept_volume(volume, reason)) != 0;
+            json_array_append_new(records, dc_record_kept_volume(volume, reason));
     return dc_view_hold(view, records);
 }
 

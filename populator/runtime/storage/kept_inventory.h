@@ -20,10 +20,7 @@
 /* On a Namespace: a quantity that replaces --kept-volumes-limit. */
 #define DC_ANNOTATION_KEPT_LIMIT DC_PREFIX "kept-volumes-limit"
 
-/*
- * Returns a new record with the PV's "name", "reason", "bytes" and, if known, "pvc". Returns
- * NULL if out of memory.
- */
+/* Returns a new record with the PV's "name", "reason", "bytes" and, if known, "pvc". */
 json_t *dc_record_kept_volume(const json_t *volume, enum dc_kept_reason reason);
 
 /*

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/uid_name.h"
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
@@ -117,10 +117,10 @@ char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason)
 {
     if (dc_kept_reasons[reason].deletes_storage &&
         dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY))
-        return dc_asprintf("kubectl patch pv %s -p "
-                           "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Delete\"}}'",
-                           dc_name(volume));
-    return dc_asprintf("kubectl delete pv %s", dc_name(volume));
+        return dc_xasprintf("kubectl patch pv %s -p "
+                            "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Delete\"}}'",
+                            dc_name(volume));
+    return dc_xasprintf("kubectl delete pv %s", dc_name(volume));
 }
 
 void dc_patch_annotation(struct dc_kube_patch *patch, const json_t *volume, const char *key,

@@ -42,11 +42,8 @@ static bool should_copy_key(const struct dc_opt_list *listed, const json_t *clas
            dc_check_copied_key(key, &ignored) == 0;
 }
 
-/*
- * Copies the required "labels" or "annotations" from `user`, without overwriting any. Returns
- * false if out of memory.
- */
-static bool copy_selected_keys(json_t *claim, const json_t *user, const json_t *class,
+/* Copies the required "labels" or "annotations" from `user`, without overwriting any. */
+static void copy_selected_keys(json_t *claim, const json_t *user, const json_t *class,
                                const char *where, const struct dc_opt_list *listed)
 {
     json_t *metadata = json_object_get(claim, "metadata"), *value;
@@ -57,12 +54,11 @@ static bool copy_selected_keys(json_t *claim, const json_t *user, const json_t *
 
     json_object_foreach (json_object_get(json_object_get(user, "metadata"), where), key,
                          value) {
-        if (!json_object_get(all, key) && should_copy_key(listed, class, where, key) &&
-            json_object_set(all, key, value) != 0)
-            return false;
+        if (!json_object_get(all, key) && should_copy_key(listed, class, where, key))
+            json_object_set(all, key, value);
     }
-    return json_object_size(all) == json_object_size(own) ||
-           json_object_set(metadata, where, all) == 0;
+    if (json_object_size(all) != json_object_size(own))
+        json_object_set(metadata, where, all);
 }
 
 /*
@@ -110,20 +106,18 @@ void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
 {
     dc_autojson json_t *made = claim;
     const json_t *class = find_class(view, made);
-    const bool complete =
-        dc_exclude_existing_volumes(made) && fit_to_class(view, made, class) &&
-        copy_selected_keys(made, user, class, "labels", &view->config->copy_labels) &&
-        copy_selected_keys(made, user, class, "annotations", &view->config->copy_annotations);
+    const bool complete = dc_exclude_existing_volumes(made) && fit_to_class(view, made, class);
 
+    copy_selected_keys(made, user, class, "labels", &view->config->copy_labels);
+    copy_selected_keys(made, user, class, "annotations", &view->config->copy_annotations);
     dc_create(out, DC_KUBE_PVC, complete ? dc_steal(made) : NULL);
 }
 
 void dc_create_scratch_claim(struct dc_view *view, const json_t *user, json_t *claim,
                              struct dc_outcome *out)
 {
-    if (dc_json_text_is(find_class(view, claim), "provisioner", "csi.trident.netapp.io") &&
-        !dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
-                     DC_ANNOTATION_SKIP_RECOVERY, json_string("true")))
-        json_decref(dc_steal(claim));
+    if (dc_json_text_is(find_class(view, claim), "provisioner", "csi.trident.netapp.io"))
+        dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
+                    DC_ANNOTATION_SKIP_RECOVERY, json_string("true"));
     dc_create_claim(view, user, claim, out);
 }

@@ -89,9 +89,8 @@ const json_t *dc_list_view_sources(struct dc_view *v)
         json_array_foreach (lists[k], i, object) {
             const json_t *source = dc_find_view_source(v, object);
 
-            if (source &&
-                json_object_set(sources, dc_name(source), (json_t *)(uintptr_t)source) != 0)
-                v->incomplete = true;
+            if (source)
+                json_object_set(sources, dc_name(source), (json_t *)(uintptr_t)source);
         }
     }
     return dc_view_hold(v, sources);

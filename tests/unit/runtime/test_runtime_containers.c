@@ -52,7 +52,6 @@ TEST(the_queue_returns_the_earliest_entry_first)
     struct dc_due_queue queue = {0};
     uint32_t seed = 1;
 
-    assert_true(dc_due_reserve(&queue, ITEMS));
     for (unsigned step = 1; step < STEPS; step++) {
         const struct dc_due *first = dc_due_first(&queue);
         const size_t i =

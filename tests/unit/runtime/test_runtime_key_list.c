@@ -15,7 +15,7 @@ TEST(every_added_key_is_found)
     size_t n = 0;
 
     for (size_t i = 0; i < DC_LEN(keys); i++)
-        assert_true(dc_key_list_add(&list, &items[i], keys[i]));
+        dc_key_list_add(&list, &items[i], keys[i]);
     for (size_t i = 0; i < DC_LEN(keys); i++)
         assert_ptr_equal(dc_key_list_find(&list, keys[i]), &items[i]);
     assert_null(dc_key_list_find(&list, "e"));
@@ -35,7 +35,7 @@ TEST(a_removed_key_is_not_found_at_any_position)
     struct dc_key_list list = {0};
 
     for (size_t i = 0; i < DC_LEN(keys); i++)
-        assert_true(dc_key_list_add(&list, &items[i], keys[i]));
+        dc_key_list_add(&list, &items[i], keys[i]);
     for (size_t i = 0; i < DC_LEN(removed); i++) {
         size_t left = 0;
 

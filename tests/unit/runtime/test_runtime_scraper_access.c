@@ -28,10 +28,7 @@ struct scrape {
 
 static void begin(struct scrape *s, const struct t_reply *script, size_t n)
 {
-    struct dc_err err = {0};
-
-    kube_begin(&s->fx, script, n);
-    assert_int_equal(dc_scraper_access_new(s->fx.loop, s->fx.kube, &s->access, &err), 0);
+    s->access = dc_scraper_access_new(s->fx.loop, s->fx.kube);
 }
 
 static void end(struct scrape *s)
