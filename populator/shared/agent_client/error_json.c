@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
@@ -62,9 +63,9 @@ json_t *dc_failure_make(const struct dc_report *report)
 
 /*
  * Recovers the structured fields from a failure that version 0.1 stored as a reason and a
- * message. Returns false if out of memory.
+ * message.
  */
-static bool recover_legacy_fields(json_t *failure)
+static void recover_legacy_fields(json_t *failure)
 {
     static const char gave_up[] = "given up after ";
     const char *reason = dc_json_text_or_empty(failure, "reason");
@@ -76,18 +77,17 @@ static bool recover_legacy_fields(json_t *failure)
     struct dc_err err;
 
     /* Not our text: this prefix must match the messages of versions before 0.1. */
-    if (strncmp(message, gave_up, strlen(gave_up)) == 0)
-        return dc_json_put(failure, "passes", json_true());
+    if (strncmp(message, gave_up, strlen(gave_up)) == 0) {
+        dc_json_put(failure, "passes", json_true());
+        return;
+    }
     advice = advice ? advice : size;
     if (!advice)
-        return true;
-    dc_autofree char *text = strndup(message, (size_t)(advice - message));
-    if (!text)
-        return false;
+        return;
+    dc_autofree char *text = dc_xstrndup(message, (size_t)(advice - message));
     dc_err_from_record(&(struct dc_err_record){.reason = reason, .message = text, .remedy = ""},
                        &err);
-    return dc_json_put(failure, "error",
-                       dc_error_make(reason, text, dc_get_error_details(&err)));
+    dc_json_put(failure, "error", dc_error_make(reason, text, dc_get_error_details(&err)));
 }
 
 json_t *dc_failure_read(const json_t *temporary_pvc)
@@ -98,8 +98,7 @@ json_t *dc_failure_read(const json_t *temporary_pvc)
 
     if (!text || dc_json_parse(text, strlen(text), &failure, &ignored) != 0)
         return NULL;
-    /* The failure is still valid without the extra fields. */
     if (!json_object_get(failure, "error"))
-        (void)recover_legacy_fields(failure);
+        recover_legacy_fields(failure);
     return failure;
 }

@@ -18,15 +18,12 @@ bool dc_call_error_is_transient(enum dc_err_kind kind);
 struct dc_cause dc_get_error_details(const struct dc_err *err);
 
 /*
- * Builds status.error for a Population or an Import. Returns a new reference, or NULL if out of
- * memory.
+ * Builds status.error for a Population or an Import. Returns a new reference, or NULL if
+ * `reason` is not valid UTF-8.
  */
 json_t *dc_error_make(const char *reason, const char *message, struct dc_cause cause);
 struct dc_cause dc_error_cause(const json_t *error);
-/*
- * Builds status.error from a report. Returns NULL if the report has no error, or if out of
- * memory.
- */
+/* Builds status.error from a report. Returns NULL if the report has no error. */
 json_t *dc_error_of_report(const struct dc_report *report);
 
 /*

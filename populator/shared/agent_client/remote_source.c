@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/certs/cert_secrets.h"
@@ -33,10 +34,12 @@ int dc_copy_certificate_issue(const struct dc_view *view, const json_t *ca_secre
                        "Secret " DC_CA_SECRET
                        " has no valid CA certificate and key in tls.crt and tls.key");
     dc_autofree char *bundle = dc_rotation_bundle(&ca);
-    struct dc_copy_certificate *made = bundle ? malloc(sizeof *made) : NULL;
 
-    if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
+    if (!bundle)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the CA certificates in Secret " DC_CA_SECRET " are too large");
+    struct dc_copy_certificate *made = dc_xmalloc(sizeof *made);
+
     *made = (struct dc_copy_certificate){.pair = pair, .ca = dc_steal(bundle)};
     pair = (struct dc_key_pair){0};
     *ret = made;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "kube/object.h"
 #include "runtime/names.h"
@@ -47,38 +48,28 @@ static void list_map_fields(Decant__V1alpha1__Volume *v, struct string_map ret[M
     memcpy(ret, maps, sizeof maps);
 }
 
-static int add_entry(const struct string_map *m, const char *key, const char *value,
-                     struct dc_err *err)
+static void add_entry(const struct string_map *m, const char *key, const char *value)
 {
-    entry_t **more = realloc(*m->entries, (*m->n + 1) * sizeof *more);
-    entry_t *entry = calloc(1, m->desc->sizeof_message);
+    entry_t *entry = dc_xcalloc(1, m->desc->sizeof_message);
 
-    if (more)
-        *m->entries = more;
-    if (!more || !entry) {
-        free(entry);
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
-    }
     protobuf_c_message_init(m->desc, entry);
     entry->key = borrow_text(key);
     entry->value = borrow_text(value);
-    more[(*m->n)++] = entry;
-    return 0;
+    *m->entries = dc_xreallocarray(*m->entries, *m->n + 1, sizeof(entry_t *));
+    (*m->entries)[(*m->n)++] = entry;
 }
 
-static int add_map_entries(const struct string_map *m, const json_t *texts, struct dc_err *err)
+static void add_map_entries(const struct string_map *m, const json_t *texts)
 {
     const char *key;
     json_t *value;
 
     json_object_foreach ((json_t *)(uintptr_t)texts, key, value)
-        if (add_entry(m, key, json_string_value(value), err) != 0)
-            return -1;
-    return 0;
+        add_entry(m, key, json_string_value(value));
 }
 
 /* Adds the podInfoOnMount keys as the kubelet would, using the agent's pod. */
-static int add_pod_info(const struct string_map *m, const json_t *pod, struct dc_err *err)
+static void add_pod_info(const struct string_map *m, const json_t *pod)
 {
     static const struct {
         const char *key, *path;
@@ -90,46 +81,35 @@ static int add_pod_info(const struct string_map *m, const json_t *pod, struct dc
     };
 
     for (size_t i = 0; i < DC_LEN(rows); i++)
-        if (add_entry(m, rows[i].key, dc_json_str(pod, rows[i].path), err) != 0)
-            return -1;
-    return add_entry(m, "csi.storage.k8s.io/ephemeral", "false", err);
+        add_entry(m, rows[i].key, dc_json_str(pod, rows[i].path));
+    add_entry(m, "csi.storage.k8s.io/ephemeral", "false");
 }
 
-static int build_map_fields(const struct dc_volume_objects *objects,
-                            Decant__V1alpha1__Volume *v, struct dc_err *err)
+static void build_map_fields(const struct dc_volume_objects *objects,
+                             Decant__V1alpha1__Volume *v)
 {
     const json_t *metadata = dc_json_at(objects->attachment, "status.attachmentMetadata");
     enum { CONTEXT, PUBLISH, POD, STAGE_SECRETS, PUBLISH_SECRETS };
     struct string_map maps[MAPS];
 
     list_map_fields(v, maps);
-    if (add_map_entries(&maps[CONTEXT],
-                        dc_json_at(objects->volume, "spec.csi.volumeAttributes"), err) != 0 ||
-        add_map_entries(&maps[PUBLISH], metadata, err) != 0)
-        return -1;
-    if (objects->pod && dc_json_bool(objects->driver, "spec.podInfoOnMount") &&
-        add_pod_info(&maps[POD], objects->pod, err) != 0)
-        return -1;
-    if (add_map_entries(&maps[STAGE_SECRETS], objects->stage, err) != 0)
-        return -1;
-    return add_map_entries(&maps[PUBLISH_SECRETS], objects->publish, err);
+    add_map_entries(&maps[CONTEXT], dc_json_at(objects->volume, "spec.csi.volumeAttributes"));
+    add_map_entries(&maps[PUBLISH], metadata);
+    if (objects->pod && dc_json_bool(objects->driver, "spec.podInfoOnMount"))
+        add_pod_info(&maps[POD], objects->pod);
+    add_map_entries(&maps[STAGE_SECRETS], objects->stage);
+    add_map_entries(&maps[PUBLISH_SECRETS], objects->publish);
 }
 
-static int copy_mount_options(const json_t *volume, struct dc_volume_message *m,
-                              struct dc_err *err)
+static void copy_mount_options(const json_t *volume, struct dc_volume_message *m)
 {
     const json_t *options = dc_json_at(volume, "spec.mountOptions"), *option;
     size_t i;
 
-    if (json_array_size(options) == 0)
-        return 0;
-    m->volume.mount_options = calloc(json_array_size(options), sizeof(char *));
-    if (!m->volume.mount_options)
-        return dc_fail(err, DC_NO_MEMORY, 0, "mount options");
+    m->volume.mount_options = dc_xcalloc(json_array_size(options), sizeof(char *));
     json_array_foreach (options, i, option)
         m->volume.mount_options[i] = borrow_text(json_string_value(option));
     m->volume.n_mount_options = json_array_size(options);
-    return 0;
 }
 
 int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret,
@@ -162,10 +142,10 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     if (disk)
         (void)dc_parse_quantity(disk, &v->disk_bytes);
     v->temporary = objects->temporary;
-    if (build_map_fields(objects, v, err) == 0 && copy_mount_options(volume, ret, err) == 0)
-        return 0;
-    dc_volume_message_done(ret);
-    return -1;
+    build_map_fields(objects, v);
+    copy_mount_options(volume, ret);
+    (void)err;
+    return 0;
 }
 
 void dc_volume_message_done(struct dc_volume_message *m)

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "kube/object.h"
 #include "shared/network/network_policy.h"
@@ -35,14 +36,14 @@ struct check {
     /* The blocks from which a new pod can get its address. The first is set for each pod. */
     struct dc_cidr_list sources;
     size_t steps;
-    bool is_in_cluster, lacks_memory;
+    bool is_in_cluster, lacks_records;
 };
 
 static json_t *find_records(struct check *c, enum dc_kube_kind kind, const char *key)
 {
     json_t *records = c->cluster->find(c->cluster->arg, kind, key);
 
-    c->lacks_memory |= !records;
+    c->lacks_records |= !records;
     return records;
 }
 
@@ -375,15 +376,14 @@ static bool check_address(struct check *c)
     return check_services(c, EXTERNAL_IP);
 }
 
-static bool list_sources(struct check *c)
+static void list_sources(struct check *c)
 {
     const struct dc_cidr_list *blocks = &c->cluster->pod_blocks;
 
-    c->sources = (struct dc_cidr_list){calloc(blocks->n + 1, sizeof *blocks->items), 1};
-    for (size_t i = 0; c->sources.items && i < blocks->n; i++)
+    c->sources = (struct dc_cidr_list){dc_xcalloc(blocks->n + 1, sizeof *blocks->items), 1};
+    for (size_t i = 0; i < blocks->n; i++)
         if (blocks->items[i].family == c->connection->address.family)
             c->sources.items[c->sources.n++] = blocks->items[i];
-    return c->sources.items != NULL;
 }
 
 void dc_judge_connection(const struct dc_cluster_network *cluster,
@@ -398,13 +398,13 @@ void dc_judge_connection(const struct dc_cluster_network *cluster,
         return;
     (void)dc_cidr_format_address(&connection->address, c.address);
     load_namespace(&c, connection->ns, &c.own);
-    if (!list_sources(&c))
-        c.lacks_memory = true;
-    else if (check_address(&c) && c.is_in_cluster)
+    list_sources(&c);
+    if (check_address(&c) && c.is_in_cluster)
         ret->verdict = DC_CONNECTION_ALLOWED;
-    if (c.lacks_memory)
+    if (c.lacks_records)
         *ret = (struct dc_connection_judgement){.verdict = DC_CONNECTION_UNDECIDED,
-                                                .message = "the controller is out of memory"};
+                                                .message =
+                                                    "the controller's cache is being updated"};
     free(c.sources.items);
     json_decref(c.own.records);
     json_decref(c.own.policies);

@@ -16,7 +16,10 @@ struct dc_cidr_list {
 
 /* What is known about the cluster. */
 struct dc_cluster_network {
-    /* Returns a new array of the network_records.h with this key, or NULL if out of memory. */
+    /*
+ * Returns a new array of the network_records.h with this key, or NULL while the index lags
+ * behind the cache.
+ */
     json_t *(*find)(void *arg, enum dc_kube_kind kind, const char *key);
     void *arg;
     /* The "cidrs" of all Nodes, and of all ServiceCIDRs. Not every cluster reports them. */

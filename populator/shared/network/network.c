@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "net/url.h"
@@ -38,11 +39,8 @@ int dc_network_acquire(struct dc_runtime *rt, struct dc_err *err)
         rt->network->users++;
         return 0;
     }
-    dc_autofree struct dc_network *n = calloc(1, sizeof *n);
-    dc_autojson json_t *denied_peers = json_object();
+    dc_autofree struct dc_network *n = dc_xcalloc(1, sizeof *n);
 
-    if (!n || !denied_peers)
-        return dc_fail(err, DC_NO_MEMORY, 0, "NetworkPolicies");
     if (dc_allowed_peers_check(&rt->config->allowed_peers, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &checks, &n->checks, err) != 0 ||
         dc_network_cache_new(rt, &n->cache, err) != 0)
@@ -51,7 +49,7 @@ int dc_network_acquire(struct dc_runtime *rt, struct dc_err *err)
         dc_series_add(dc_series_of(n->checks, verdict_names[i]), 0);
     n->rt = rt;
     n->users = 1;
-    n->denied_peers = dc_steal(denied_peers);
+    n->denied_peers = json_object();
     rt->network = dc_steal(n);
     return 0;
 }

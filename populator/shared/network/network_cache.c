@@ -7,6 +7,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "decant/log.h"
 #include "kube/object.h"
@@ -44,12 +45,8 @@ struct dc_network_cache {
 
 static void add_row(struct table *t, const char *key, const char *uid)
 {
-    struct row *row = malloc(sizeof *row + strlen(uid) + 1);
+    struct row *row = dc_xmalloc(sizeof *row + strlen(uid) + 1);
 
-    if (!row) { /* The address would look like one outside the cluster. */
-        dc_log(DC_LOG_ERROR, "control", "exiting: out of memory while updating an index");
-        abort();
-    }
     memcpy(row->uid, uid, strlen(uid) + 1);
     dc_map_add(&t->rows, &row->link, dc_hash_text(key));
 }
@@ -94,40 +91,35 @@ static json_t *find_records(void *arg, enum dc_kube_kind kind, const char *key)
         json_t *record =
             dc_kube_cache_by_uid(dc_kube_watch_cache(t->watch), ((struct row *)at)->uid);
 
-        if (!record || (dc_json_strings_contain(json_object_get(record, "keys"), key) &&
-                        json_array_append(records, record) != 0))
+        if (!record)
             return NULL;
+        if (dc_json_strings_contain(json_object_get(record, "keys"), key))
+            json_array_append(records, record);
     }
     return dc_steal(records);
 }
 
-static bool add_blocks(const json_t *record, struct dc_cidr_list *list)
+static void add_blocks(const json_t *record, struct dc_cidr_list *list)
 {
     const json_t *cidrs = json_object_get(record, "cidrs"), *text;
-    struct dc_cidr *items =
-        reallocarray(list->items, list->n + json_array_size(cidrs) + 1, sizeof *items);
     size_t i;
 
-    if (!items)
-        return false;
-    list->items = items;
+    list->items =
+        dc_xreallocarray(list->items, list->n + json_array_size(cidrs), sizeof *list->items);
     json_array_foreach (cidrs, i, text)
-        list->n += dc_cidr_parse(json_string_value(text), &items[list->n]);
-    return true;
+        list->n += dc_cidr_parse(json_string_value(text), &list->items[list->n]);
 }
 
-static int update_blocks(struct table *t, struct dc_cidr_list *list, struct dc_err *err)
+static void update_blocks(struct table *t, struct dc_cidr_list *list)
 {
     const struct dc_kube_cache *records = dc_kube_watch_cache(t->watch);
 
     if (!t->has_new_blocks)
-        return 0;
+        return;
     list->n = 0;
     for (void *it = dc_kube_cache_first(records); it; it = dc_kube_cache_next(records, it))
-        if (!add_blocks(dc_kube_cache_object(it), list))
-            return dc_fail(err, DC_NO_MEMORY, 0, "the cluster's address blocks");
+        add_blocks(dc_kube_cache_object(it), list);
     t->has_new_blocks = false;
-    return 0;
 }
 
 /* --- Watches --- */
@@ -196,9 +188,8 @@ enum dc_network_state dc_network_cache_prepare(struct dc_network_cache *c, struc
     for (size_t i = 0; i < DC_LEN(watched); i++)
         if (!dc_kube_watch_synced(c->tables[watched[i]].watch))
             return report_unsynced(c, watched[i], err);
-    if (update_blocks(&c->tables[DC_KUBE_NODE], &c->cluster.pod_blocks, err) != 0 ||
-        update_blocks(&c->tables[DC_KUBE_SERVICECIDR], &c->cluster.service_blocks, err) != 0)
-        return DC_NETWORK_LOADING;
+    update_blocks(&c->tables[DC_KUBE_NODE], &c->cluster.pod_blocks);
+    update_blocks(&c->tables[DC_KUBE_SERVICECIDR], &c->cluster.service_blocks);
     return DC_NETWORK_RESTRICTED;
 }
 
@@ -210,10 +201,8 @@ const struct dc_cluster_network *dc_network_cache_get(const struct dc_network_ca
 int dc_network_cache_new(const struct dc_runtime *rt, struct dc_network_cache **ret,
                          struct dc_err *err)
 {
-    dc_autofree struct dc_network_cache *c = calloc(1, sizeof *c);
+    dc_autofree struct dc_network_cache *c = dc_xcalloc(1, sizeof *c);
 
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "NetworkPolicies");
     c->rt = rt;
     c->cluster = (struct dc_cluster_network){
         .find = find_records, .arg = c, .allowed_peers = &rt->config->allowed_peers};

@@ -20,7 +20,7 @@ struct builder {
     const struct dc_runtime_config *config;
     struct dc_json_span text, metadata, spec, status;
     json_t *record;
-    bool failed; /* A value was invalid JSON, or memory ran out. */
+    bool failed; /* A value was missing or invalid. */
 };
 
 static void copy_member(struct builder *b, json_t *to, struct dc_json_span from,
@@ -85,7 +85,7 @@ static void add_container_ports(struct builder *b, struct dc_json_span container
         if (!dc_span_member(each, "name").at && !dc_span_member(each, "hostPort").at)
             continue;
         if (json_array_size(json_object_get(b->record, "ports")) == PORTS_MAX) {
-            b->failed |= !dc_json_put(b->record, "oversized", json_true());
+            dc_json_put(b->record, "oversized", json_true());
             return;
         }
         const long long host_port = dc_json_int(add_port(b, each, members), "hostPort");
@@ -111,7 +111,7 @@ static void build_pod(struct builder *b)
         return;
     add_address_keys(b, "", dc_span_member(b->status, "podIPs"), "ip");
     if (dc_span_member(b->metadata, "labels").len > LABELS_MAX)
-        b->failed |= !dc_json_put(b->record, "oversized", json_true());
+        dc_json_put(b->record, "oversized", json_true());
     else
         copy_member(b, b->record, b->metadata, "labels");
     for (size_t i = 0; i < DC_LEN(lists); i++) {
@@ -219,7 +219,7 @@ static int read_record(void (*build)(struct builder *b), const void *config,
         copy_member(&b, json_object_get(record, "metadata"), b.metadata, identity[i]);
     build(&b);
     if (b.failed || !b.metadata.at)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse an object, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse an object");
     *ret = dc_steal(record);
     return 0;
 }

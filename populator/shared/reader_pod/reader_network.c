@@ -7,14 +7,14 @@
 #include "shared/network/network_policy.h"
 #include "shared/worker_pod/worker_pod.h"
 
-/* Returns the template's labels with another application name, or NULL if out of memory. */
+/* Returns the template's labels with another application name. */
 static json_t *make_labels(const json_t *template, const char *app)
 {
     const json_t *common = dc_json_at(template, "template.metadata.labels");
-    dc_autojson json_t *labels = common ? json_deep_copy(common) : json_object();
+    json_t *labels = common ? json_deep_copy(common) : json_object();
 
-    return dc_json_put(labels, "app.kubernetes.io/name", json_string(app)) ? dc_steal(labels)
-                                                                           : NULL;
+    dc_json_put(labels, "app.kubernetes.io/name", json_string(app));
+    return labels;
 }
 
 /* A pod's address is not known in advance, so any block of the nodes will do. */

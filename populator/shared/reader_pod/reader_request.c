@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/frame/cached_pod.h"
 #include "shared/worker_pod/worker_pod.h"
@@ -158,9 +159,7 @@ const json_t *dc_reader_find_pod(struct dc_view *view, const char *anchor_uid)
 
 const json_t *dc_reader_find_blocked_pod(struct dc_view *view, const json_t *claim)
 {
-    const json_t *mode = json_array_get(dc_json_at(claim, "spec.accessModes"), 0);
-
-    return json_is_string(mode) && strcmp(json_string_value(mode), "ReadWriteOncePod") == 0
+    return dc_json_strings_contain(dc_json_at(claim, "spec.accessModes"), "ReadWriteOncePod")
                ? dc_find_unscheduled_pod(view, dc_namespace(claim), dc_name(claim))
                : NULL;
 }

@@ -21,14 +21,6 @@
 #define TLS_VOLUME "decant-tls"
 #define REQUIRED   "requiredDuringSchedulingIgnoredDuringExecution"
 
-/* Copies a member if `from` has it. Returns false if out of memory. */
-static bool copy_member(json_t *to, const json_t *from, const char *key)
-{
-    const json_t *value = json_object_get(from, key);
-
-    return !value || dc_json_put(to, key, json_deep_copy(value));
-}
-
 static bool is_block(const json_t *claim)
 {
     return dc_json_text_is(claim, "spec.volumeMode", "Block");
@@ -36,12 +28,12 @@ static bool is_block(const json_t *claim)
 
 /* --- The container --- */
 
-static bool add_missing_limits(json_t *container)
+static void add_missing_limits(json_t *container)
 {
     dc_autojson json_t *usual = json_pack("{ss ss}", "cpu", "2", "memory", "256Mi");
     json_t *limits = dc_json_object_at(dc_json_object_at(container, "resources"), "limits");
 
-    return json_object_update_missing(limits, usual) == 0;
+    json_object_update_missing(limits, usual);
 }
 
 static json_t *make_container(const struct dc_reader_spec *spec)
@@ -49,7 +41,7 @@ static json_t *make_container(const struct dc_reader_spec *spec)
     const json_t *worker =
         dc_find_worker_container(dc_json_at(spec->template, "template.spec"));
     const bool reads_files = spec->is_root && !is_block(spec->claim);
-    dc_autojson json_t *container = json_pack(
+    json_t *container = json_pack(
         "{ss s[s] s[sos+o] s[{ss si}] s[{ss ss sb} {ss ss}] s{sb sb s{s[s] so*}}}", "name",
         DC_READER_APP, "command", "decant-node", "args", "--reader",
         json_sprintf("--listen=0.0.0.0:%d", DC_READER_PORT), "--tls-dir=", DC_POD_TLS_DIR,
@@ -60,26 +52,27 @@ static json_t *make_container(const struct dc_reader_spec *spec)
         "capabilities", "drop", "ALL", "add",
         reads_files ? json_pack("[s]", "DAC_OVERRIDE") : NULL);
 
-    if (!container || !copy_member(container, worker, "image") ||
-        !copy_member(container, worker, "imagePullPolicy") ||
-        !copy_member(container, worker, "resources") ||
-        (spec->needs_limits && !add_missing_limits(container)))
-        return NULL;
-    return dc_steal(container);
+    dc_copy_member(container, worker, "image");
+    dc_copy_member(container, worker, "imagePullPolicy");
+    dc_copy_member(container, worker, "resources");
+    if (spec->needs_limits)
+        add_missing_limits(container);
+    return container;
 }
 
-static bool mount_source(json_t *container, const json_t *claim)
+static void mount_source(json_t *container, const json_t *claim)
 {
-    if (is_block(claim))
-        return dc_json_append(container, "args",
-                              json_string("--volume=" DC_POD_SOURCE_BLOCK)) &&
-               dc_json_append(container, "volumeDevices",
-                              json_pack("{ss ss}", "name", DC_WORKER_SOURCE_VOLUME,
-                                        "devicePath", DC_POD_SOURCE_BLOCK));
-    return dc_json_append(container, "args", json_string("--volume=" DC_POD_SOURCE_PATH)) &&
-           dc_json_append(container, "volumeMounts",
-                          json_pack("{ss ss sb}", "name", DC_WORKER_SOURCE_VOLUME, "mountPath",
-                                    DC_POD_SOURCE_PATH, "readOnly", true));
+    if (is_block(claim)) {
+        dc_json_append(container, "args", json_string("--volume=" DC_POD_SOURCE_BLOCK));
+        dc_json_append(container, "volumeDevices",
+                       json_pack("{ss ss}", "name", DC_WORKER_SOURCE_VOLUME, "devicePath",
+                                 DC_POD_SOURCE_BLOCK));
+    } else {
+        dc_json_append(container, "args", json_string("--volume=" DC_POD_SOURCE_PATH));
+        dc_json_append(container, "volumeMounts",
+                       json_pack("{ss ss sb}", "name", DC_WORKER_SOURCE_VOLUME, "mountPath",
+                                 DC_POD_SOURCE_PATH, "readOnly", true));
+    }
 }
 
 /* --- The pod --- */
@@ -107,49 +100,46 @@ static json_t *make_spec(const struct dc_view *view, const struct dc_reader_spec
     static const char *const placement[] = {"nodeSelector", "affinity", "tolerations",
                                             "priorityClassName", "imagePullSecrets"};
     const int user = spec->is_root ? 0 : DC_WORKER_UID;
-    dc_autojson json_t *pod = json_pack(
+    json_t *pod = json_pack(
         "{s[o] so ss sb sb si s{si si sb s{ss}}}", "containers", make_container(spec),
         "volumes", make_volumes(view, spec), "restartPolicy", "Never",
         "automountServiceAccountToken", false, "enableServiceLinks", false,
         "terminationGracePeriodSeconds", 5, "securityContext", "runAsUser", user, "runAsGroup",
         user, "runAsNonRoot", !spec->is_root, "seccompProfile", "type", "RuntimeDefault");
 
-    for (size_t i = 0; pod && i < DC_LEN(placement); i++)
-        if (!copy_member(pod, dc_json_at(spec->template, "template.spec"), placement[i]))
-            return NULL;
-    return dc_steal(pod);
+    for (size_t i = 0; i < DC_LEN(placement); i++)
+        dc_copy_member(pod, dc_json_at(spec->template, "template.spec"), placement[i]);
+    return pod;
 }
 
 /* The PVC is the owner, because kubectl drain needs --force for a pod without one. */
 static json_t *make_metadata(const struct dc_reader_spec *spec)
 {
     const json_t *theirs = dc_json_at(spec->template, "template.metadata");
-    dc_autojson json_t *meta = json_pack(
-        "{so ss s[o]}", "name", json_sprintf(DC_READER_PREFIX "%s", dc_uid(spec->anchor)),
-        "namespace", dc_namespace(spec->claim), "ownerReferences",
-        dc_owner_ref(DC_KUBE_PVC, spec->claim, false));
+    json_t *meta = json_pack("{so ss s[o]}", "name",
+                             json_sprintf(DC_READER_PREFIX "%s", dc_uid(spec->anchor)),
+                             "namespace", dc_namespace(spec->claim), "ownerReferences",
+                             dc_owner_ref(DC_KUBE_PVC, spec->claim, false));
     char hash[DC_WORKER_HASH_SIZE];
 
-    if (!meta || !copy_member(meta, theirs, "labels") ||
-        !copy_member(meta, theirs, "annotations"))
-        return NULL;
+    dc_copy_member(meta, theirs, "labels");
+    dc_copy_member(meta, theirs, "annotations");
     json_t *labels = dc_json_object_at(meta, "labels");
     json_t *annotations = dc_json_object_at(meta, "annotations");
 
     dc_worker_hash_template(spec->template, hash);
-    if (!dc_json_put(labels, "app.kubernetes.io/name", json_string(DC_READER_APP)) ||
-        !dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) ||
-        !dc_json_put(annotations, DC_ANNOTATION_TEMPLATE, json_string(hash)) ||
-        !copy_member(annotations, dc_json_at(spec->anchor, "metadata.annotations"),
-                     DC_ANNOTATION_READER_REQUEST) ||
-        !dc_opt_out_of_meshes(meta))
-        return NULL;
-    return dc_steal(meta);
+    dc_json_put(labels, "app.kubernetes.io/name", json_string(DC_READER_APP));
+    dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true"));
+    dc_json_put(annotations, DC_ANNOTATION_TEMPLATE, json_string(hash));
+    dc_copy_member(annotations, dc_json_at(spec->anchor, "metadata.annotations"),
+                   DC_ANNOTATION_READER_REQUEST);
+    dc_opt_out_of_meshes(meta);
+    return meta;
 }
 
 /* --- Placement --- */
 
-/* Returns a node selector term that demands what both do, or NULL if out of memory. */
+/* Returns a node selector term that demands what both do, or NULL if `a` is not an object. */
 static json_t *join_terms(const json_t *a, const json_t *b)
 {
     dc_autojson json_t *joined = a ? json_deep_copy(a) : json_object();
@@ -221,8 +211,6 @@ json_t *dc_reader_make_pod(struct dc_view *view, const struct dc_reader_spec *sp
         return NULL;
     if (spec->request->is_trial)
         return replace_volume_with_affinity(view, pod, spec->claim) ? dc_steal(pod) : NULL;
-    return mount_source(dc_find_worker_container(json_object_get(pod, "spec")), spec->claim) &&
-                   join_other_readers(view, pod, spec->claim)
-               ? dc_steal(pod)
-               : NULL;
+    mount_source(dc_find_worker_container(json_object_get(pod, "spec")), spec->claim);
+    return join_other_readers(view, pod, spec->claim) ? dc_steal(pod) : NULL;
 }

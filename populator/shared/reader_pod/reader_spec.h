@@ -15,7 +15,10 @@ struct dc_reader_spec {
     bool needs_limits; /* The namespace's quota demands a limit for CPU and memory. */
 };
 
-/* Returns the pod, placed where it can mount the PVC, or NULL if out of memory. */
+/*
+ * Returns the pod, placed where it can mount the PVC, or NULL if the request, the template or a
+ * node's taint is malformed.
+ */
 json_t *dc_reader_make_pod(struct dc_view *view, const struct dc_reader_spec *spec);
 /* Returns the name of the TLS Secret that a reader pod mounts, or "". */
 const char *dc_reader_get_secret_name(const json_t *pod);

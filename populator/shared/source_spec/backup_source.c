@@ -287,7 +287,9 @@ int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, js
     *ret =
         json_pack("{ss ss ss ss sO*}", "name", found->name, "latest", found->latest, "losses",
                   found->losses, "compression", found->compression, "volume", volume);
-    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    return *ret ? 0
+                : dc_fail(err, DC_INTERNAL, 0,
+                          "the agent's description of the backup is not valid UTF-8");
 }
 
 int dc_backup_parse_listing(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,

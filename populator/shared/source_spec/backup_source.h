@@ -75,7 +75,7 @@ uint64_t dc_backup_claim_bytes(const json_t *choice);
  */
 uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const json_t *choice);
 
-/* Returns a new Import spec that restores the chosen backup, or NULL if out of memory. */
+/* Returns a new Import spec that restores the chosen backup, or NULL if that is malformed. */
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
 
 /*

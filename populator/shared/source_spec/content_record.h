@@ -14,7 +14,7 @@
  * user information and query, which may contain credentials.
  */
 json_t *dc_describe_content_source(const json_t *source);
-/* Returns a new record, or NULL if out of memory. `version` is "" if it is unknown. */
+/* Returns a new record, or NULL if its text is not UTF-8. `version` is "" if it is unknown. */
 json_t *dc_make_content_record(const json_t *source, const char *version);
 /* Returns the parsed record of a PVC or PV as a new reference, or NULL if it has none. */
 json_t *dc_read_content_record(const json_t *object);

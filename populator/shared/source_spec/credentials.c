@@ -12,6 +12,7 @@
 #include "age/keys.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
@@ -310,10 +311,7 @@ static int read_session_token(struct dc_credentials *c, const struct dc_credenti
     if (decode_secret_line(coded, &token, err) != 0)
         return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name,
                        get_referencing_field(need), key);
-    char *line = dc_asprintf("x-amz-security-token: %s", token);
-    if (!line)
-        return dc_fail(err, DC_NO_MEMORY, 0, "Secret %s", need->name);
-    c->header[c->n_headers++] = line;
+    c->header[c->n_headers++] = dc_xasprintf("x-amz-security-token: %s", token);
     return 0;
 }
 
@@ -419,21 +417,18 @@ static int read_ca_bundle(char **to, const struct dc_credential_ref *need, json_
         return dc_fail(err, DC_NOT_FOUND, 0, "ConfigMap %s (%s) contains no PEM certificate",
                        name, field);
     dc_secret_free(to);
-    *to = dc_buf_steal(&pem);
-    return *to ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates of ConfigMap %s", name);
+    *to = dc_xcheck(dc_buf_steal(&pem));
+    return 0;
 }
 
-static int join_ca_bundles(struct dc_credentials *c, const char *proxy_ca_pem,
-                           struct dc_err *err)
+static void join_ca_bundles(struct dc_credentials *c, const char *proxy_ca_pem)
 {
     for (size_t i = 0; c->directories && i < DC_DIRECTORIES_MAX; i++)
-        if (join_ca_bundles(&c->directories[i], proxy_ca_pem, err) != 0)
-            return -1;
+        join_ca_bundles(&c->directories[i], proxy_ca_pem);
     if (!c->ca_pem || !proxy_ca_pem)
-        return 0;
+        return;
     dc_secret_free(&c->both_cas_pem);
-    c->both_cas_pem = dc_asprintf("%s\n%s", c->ca_pem, proxy_ca_pem);
-    return c->both_cas_pem ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates");
+    c->both_cas_pem = dc_xasprintf("%s\n%s", c->ca_pem, proxy_ca_pem);
 }
 
 /* Reads HTTP headers from a Secret. As in CDI, each value is a complete header line. */
@@ -479,16 +474,16 @@ static int read_csi_secret(json_t **texts, const struct dc_credential_ref *need,
             return dc_wrap(err, "Secret %s/%s, which the volume's driver needs, key %s",
                            need->ns, need->name, key);
     }
-    return *texts ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "Secret %s/%s", need->ns, need->name);
+    return 0;
 }
 
-/* Returns the credentials for a 1-based entry of spec.folders, or NULL if out of memory. */
+/* Returns the credentials for a 1-based entry of spec.folders. */
 static struct dc_credentials *get_directory_credentials(struct dc_credentials *c,
                                                         size_t directory)
 {
     if (!c->directories)
-        c->directories = calloc(DC_DIRECTORIES_MAX, sizeof *c->directories);
-    return c->directories ? &c->directories[directory - 1] : NULL;
+        c->directories = dc_xcalloc(DC_DIRECTORIES_MAX, sizeof *c->directories);
+    return &c->directories[directory - 1];
 }
 
 static int read_directory_credentials(struct dc_credentials *c,
@@ -496,13 +491,13 @@ static int read_directory_credentials(struct dc_credentials *c,
                                       struct dc_err *err)
 {
     struct dc_credentials *own = get_directory_credentials(c, need->directory);
-
-    if (!own)
-        return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
     int rc = need->kind == DC_NEEDS_CA ? read_ca_bundle(&own->ca_pem, need, data, err)
                                        : read_credentials(own, need, data, err);
-    return rc == 0 ? join_ca_bundles(own, c->proxy_ca_pem, err)
-                   : dc_wrap(err, "spec.folders[%zu]", need->directory - 1);
+
+    if (rc != 0)
+        return dc_wrap(err, "spec.folders[%zu]", need->directory - 1);
+    join_ca_bundles(own, c->proxy_ca_pem);
+    return 0;
 }
 
 int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credential_ref *need,
@@ -521,7 +516,8 @@ int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credent
         if (read_ca_bundle(need->kind == DC_NEEDS_PROXY_CA ? &c->proxy_ca_pem : &c->ca_pem,
                            need, data, err) != 0)
             return -1;
-        return join_ca_bundles(c, c->proxy_ca_pem, err);
+        join_ca_bundles(c, c->proxy_ca_pem);
+        return 0;
     case DC_NEEDS_HEADERS:
         return read_secret_headers(c, need->name, data, err);
     case DC_NEEDS_KEY:
@@ -548,16 +544,12 @@ int dc_credentials_set_temporary(struct dc_credentials *c, size_t directory,
 {
     if (directory > 0)
         c = get_directory_credentials(c, directory);
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (c->user || c->password || c->n_headers > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "secretRef cannot be combined with serviceAccountName");
-    c->user = credentials->user ? strdup(credentials->user) : NULL;
-    c->password = credentials->user ? strdup(credentials->password) : NULL;
-    c->header[c->n_headers++] = strdup(credentials->header);
+    c->user = credentials->user ? dc_xstrdup(credentials->user) : NULL;
+    c->password = credentials->user ? dc_xstrdup(credentials->password) : NULL;
+    c->header[c->n_headers++] = dc_xstrdup(credentials->header);
     c->expires_s = credentials->expires_s;
-    if (!c->header[0] || (credentials->user && (!c->user || !c->password)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
     return 0;
 }

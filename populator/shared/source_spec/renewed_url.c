@@ -2,15 +2,16 @@
 /* shared/source_spec/renewed_url.c - compares the specs of Imports without their signatures. */
 #include "shared/source_spec/renewed_url.h"
 
+#include "base/system/required_memory.h"
 #include "net/signed_url.h"
 
-/* If allocation fails, the signature stays, and the import starts over. */
 static void remove_signature(json_t *object, const char *key)
 {
     const char *url = json_string_value(json_object_get(object, key));
-    dc_autofree char *rest = url ? dc_url_remove_signature(url) : NULL;
+    dc_autofree char *rest = url ? dc_xcheck(dc_url_remove_signature(url)) : NULL;
 
-    (void)json_object_set_new(object, key, json_string(rest));
+    if (rest)
+        dc_json_put(object, key, json_string(rest));
 }
 
 json_t *dc_copy_unsigned_spec(const json_t *source)

@@ -11,6 +11,7 @@
 
 #include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "net/service_name.h"
@@ -141,14 +142,14 @@ static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL_SIZE], str
         if (dc_prefix_url_normalize(DC_STORE_S3, url, ret, err) != 0)
             return -1;
         return mark ? dc_object_url_normalize(DC_STORE_S3, json_string_value(mark), ret, err)
-                    : dc_fail(err, DC_NO_MEMORY, 0, "url");
+                    : dc_fail(err, DC_BAD_INPUT, 0, "the URL is not valid UTF-8");
     }
     /*
      * The Imports in a backup's manifests repeat the URL that it was stored under. Their
      * checksum rules out another object.
      */
     const bool is_backup = json_object_get(spec, "exact") && json_object_get(spec, "checksum");
-    dc_autofree char *stored = is_backup ? dc_object_url_resolve(url) : NULL;
+    dc_autofree char *stored = is_backup ? dc_xcheck(dc_object_url_resolve(url)) : NULL;
     return (has_files(spec) ? dc_prefix_url_normalize : dc_object_url_normalize)(
         dc_import_kind(spec)->store, stored ? stored : url, ret, err);
 }
@@ -240,9 +241,10 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
 
 json_t *dc_directory_spec_new(const json_t *directory)
 {
-    dc_autojson json_t *spec = json_copy((json_t *)(uintptr_t)directory);
+    json_t *spec = json_copy((json_t *)(uintptr_t)directory);
 
-    return dc_json_put(spec, "contentType", json_string("files")) ? dc_steal(spec) : NULL;
+    dc_json_put(spec, "contentType", json_string("files"));
+    return spec;
 }
 
 static int check_directory(const json_t *directories, size_t i, bool block, struct dc_err *err)
@@ -258,8 +260,7 @@ static int check_directory(const json_t *directories, size_t i, bool block, stru
             "each folder needs a unique name without a slash, and exactly one of s3, "
             "gcs, registry, huggingFace");
     dc_autojson json_t *spec = dc_directory_spec_new(directory);
-    return spec ? check_files(spec, kind, block, err)
-                : dc_fail(err, DC_NO_MEMORY, 0, "out of memory");
+    return check_files(spec, kind, block, err);
 }
 
 static int check_directories(const json_t *spec, bool block, struct dc_err *err)
@@ -678,7 +679,6 @@ void dc_source_message_directories(const json_t *spec, const struct dc_credentia
         credentials.proxy_ca_pem = c->proxy_ca_pem;
         credentials = choose_trusted_cas(spec, &credentials);
         storage->source[i] = (struct dc_source_message){0};
-        /* If `own` is NULL, this builds a message without a source, which agents reject. */
         dc_source_message(own, &credentials, plain, &storage->source[i]);
         decant__v1alpha1__folder__init(directory);
         directory->name = empty_if_null(dc_json_str(own, "name"));

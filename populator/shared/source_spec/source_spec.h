@@ -44,10 +44,7 @@ bool dc_source_is_single_request(const json_t *spec);
  */
 bool dc_source_references_service(const json_t *spec);
 
-/*
- * Returns an Import spec that is a shallow copy of an entry in spec.folders, or NULL if out of
- * memory.
- */
+/* Returns an Import spec that is a shallow copy of an entry in spec.folders. */
 json_t *dc_directory_spec_new(const json_t *directory);
 
 #define DC_MAX_PATTERNS 32

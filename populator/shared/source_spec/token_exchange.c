@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "bucket/token_exchange.h"
@@ -121,10 +122,7 @@ static void find_service(struct dc_token_exchange_job *j, const json_t *source)
     dc_autojson json_t *spec =
         j->source_index > 0 ? dc_directory_spec_new(source) : json_incref(j->spec);
 
-    if (spec)
-        (void)dc_token_service_find(j->queue->services, spec, &j->service, &j->err);
-    else
-        (void)dc_fail(&j->err, DC_NO_MEMORY, 0, "login");
+    (void)dc_token_service_find(j->queue->services, spec, &j->service, &j->err);
 }
 
 /*
@@ -213,9 +211,7 @@ static int start_exchange(struct dc_token_exchange_job *j, const char *token,
 
     if (!token[0])
         return dc_fail(err, DC_REMOTE, 0, "the API server's response contains no token");
-    j->token = strdup(token);
-    if (!j->token)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    j->token = dc_xstrdup(token);
     if (!l->has_http && dc_http_new(l->runtime->loop, &l->http, err) != 0)
         return -1;
     l->has_http = true;
@@ -258,7 +254,7 @@ static void request_token(struct dc_token_exchange_job *j)
         send_api_request(j, &request, on_token);
         return;
     }
-    (void)dc_fail(&j->err, DC_NO_MEMORY, 0, "TokenRequest");
+    (void)dc_fail(&j->err, DC_BAD_INPUT, 0, "the token service's audience is not valid UTF-8");
     end_job(j);
 }
 
@@ -296,8 +292,8 @@ static int read_role_annotation(struct dc_token_exchange_job *j, const json_t *a
         return is_s3 ? dc_fail(err, DC_NOT_FOUND, 0,
                                "it specifies no role; annotate it with " ANNOTATION_ROLE "=ARN")
                      : 0;
-    j->role = strdup(role);
-    return j->role ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "role");
+    j->role = dc_xstrdup(role);
+    return 0;
 }
 
 static void on_account(void *arg, const struct dc_kube_reply *reply)
@@ -370,9 +366,8 @@ static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
     struct dc_token_exchange_job *j = (struct dc_token_exchange_job *)job;
 
     (void)context;
-    /* The spec has a ServiceAccount, so this fails only if copying the spec failed. */
     if (!find_next_account(j))
-        return dc_fail(err, DC_NO_MEMORY, 0, "login");
+        return dc_fail(err, DC_INTERNAL, 0, "no source specifies a ServiceAccount");
     join_queue(j);
     return 0;
 }
@@ -413,10 +408,8 @@ void dc_start_token_exchange(struct dc_outcome *out, struct dc_token_exchanges *
 {
     if (!dc_source_has_account(spec))
         return;
-    struct dc_token_exchange_job *j = calloc(1, sizeof *j);
-    dc_start_job(out, j ? &j->job : NULL);
-    if (!j)
-        return;
+    struct dc_token_exchange_job *j = dc_xcalloc(1, sizeof *j);
+    dc_start_job(out, &j->job);
     j->job =
         (struct dc_side_job){.start = start_job, .clear = clear_job, .interruptible = true};
     j->queue = l;

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "bucket/token_exchange.h"
 #include "decant/cleanup.h"
@@ -182,7 +183,7 @@ int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
                           struct dc_token_service *ret, struct dc_err *err)
 {
     dc_autofree char *given =
-        dc_object_url_resolve(dc_json_text_or_empty(dc_import_source(spec), "url"));
+        dc_xcheck(dc_object_url_resolve(dc_json_text_or_empty(dc_import_source(spec), "url")));
     const enum dc_bucket_store store = dc_import_kind(spec)->store;
     const bool is_s3 = store == DC_STORE_S3;
     const bool is_directory = dc_json_text_is(spec, "contentType", "files") ||
@@ -190,8 +191,6 @@ int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
     char text[DC_OBJECT_URL_SIZE];
 
-    if (!given)
-        return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if ((is_directory ? dc_prefix_url_normalize : dc_object_url_normalize)(store, given, text,
                                                                            err) != 0 ||
         (is_directory ? dc_prefix_url_parse : dc_object_url_parse)(text, &url, err) != 0)

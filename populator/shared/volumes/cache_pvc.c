@@ -124,8 +124,8 @@ bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_H
 
     (void)json_object_del(spec, "cache");
     /* Releases up to 0.6.0 cached such files as world-readable. */
-    if (dc_import_keeps_image_modes(spec) && !dc_json_put(spec, "keepsImageModes", json_true()))
-        json_decref(dc_steal(spec));
+    if (dc_import_keeps_image_modes(spec))
+        dc_json_put(spec, "keepsImageModes", json_true());
     json_object_foreach (spec, key, member)
         if (shared && json_object_get(member, "secretRef"))
             (void)json_object_set_new(member, "secretRef", json_true());
@@ -150,7 +150,7 @@ bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
         return false;
     const char *period = snapshot ? "" : dc_get_unwritten_period(view, origin);
 
-    return period && dc_cache_hash_version(dc_uid(origin), period, "", ret);
+    return dc_cache_hash_version(dc_uid(origin), period, "", ret);
 }
 
 bool dc_cache_hash_version(const char *version, const char *digest, const char *architecture,
@@ -163,19 +163,10 @@ bool dc_cache_hash_version(const char *version, const char *digest, const char *
                      ret);
 }
 
-static bool copy_member(json_t *to, const json_t *from, const char *key)
-{
-    const json_t *value = json_object_get(from, key);
-
-    return !value || dc_json_put(to, key, json_deep_copy(value));
-}
-
-static bool copy_members(json_t *to, const json_t *from, const struct dc_opt_list *keys)
+static void copy_members(json_t *to, const json_t *from, const struct dc_opt_list *keys)
 {
     for (size_t i = 0; keys && i < keys->n; i++)
-        if (!copy_member(to, from, keys->item[i]))
-            return false;
-    return true;
+        dc_copy_member(to, from, keys->item[i]);
 }
 
 /*
@@ -188,23 +179,18 @@ static json_t *copy_pvc_settings(const json_t *claim, const struct dc_copied_key
         .item = {"storageClassName", "volumeMode", "accessModes", "volumeAttributesClassName"},
         .n = 4};
     const json_t *annotations = dc_json_at(claim, "metadata.annotations");
-    dc_autojson json_t *shape =
+    json_t *shape =
         json_pack("{ss ss s{s{} s{}} s{}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
                   "metadata", "labels", "annotations", "spec");
+    json_t *kept = dc_json_at(shape, "metadata.annotations");
 
-    if (!shape ||
-        !copy_members(json_object_get(shape, "spec"), json_object_get(claim, "spec"),
-                      &fields) ||
-        !copy_members(dc_json_at(shape, "metadata.labels"),
-                      dc_json_at(claim, "metadata.labels"), copied->labels) ||
-        !copy_members(dc_json_at(shape, "metadata.annotations"), annotations,
-                      copied->annotations) ||
-        !copy_member(dc_json_at(shape, "metadata.annotations"), annotations,
-                     DC_ANNOTATION_DISK_SIZE) ||
-        !copy_member(dc_json_at(shape, "metadata.annotations"), annotations,
-                     DC_ANNOTATION_VOLUME_TYPE))
-        return NULL;
-    return dc_steal(shape);
+    copy_members(json_object_get(shape, "spec"), json_object_get(claim, "spec"), &fields);
+    copy_members(dc_json_at(shape, "metadata.labels"), dc_json_at(claim, "metadata.labels"),
+                 copied->labels);
+    copy_members(kept, annotations, copied->annotations);
+    dc_copy_member(kept, annotations, DC_ANNOTATION_DISK_SIZE);
+    dc_copy_member(kept, annotations, DC_ANNOTATION_VOLUME_TYPE);
+    return shape;
 }
 
 /* StorageClass parameters are immutable, so hashing the UID covers them. */
@@ -310,7 +296,7 @@ static bool add_members(json_t *object, const char *path, json_t *stolen)
     return json_object_update_new(dc_json_at(object, path), stolen) == 0;
 }
 
-static bool add_topology(json_t *place, const json_t *term, const json_t *node)
+static void add_topology(json_t *place, const json_t *term, const json_t *node)
 {
     const json_t *expression;
     size_t i;
@@ -318,11 +304,10 @@ static bool add_topology(json_t *place, const json_t *term, const json_t *node)
     json_array_foreach (json_object_get(term, "matchExpressions"), i, expression) {
         const char *key = dc_json_text_or_empty(expression, "key");
 
-        if (!dc_json_put(place, key, json_pack("s?", dc_json_label(node, key))))
-            return false;
+        dc_json_put(place, key, json_pack("s?", dc_json_label(node, key)));
     }
-    return json_array_size(json_object_get(term, "matchFields")) == 0 ||
-           dc_json_put(place, "", json_string(dc_name(node)));
+    if (json_array_size(json_object_get(term, "matchFields")) > 0)
+        dc_json_put(place, "", json_string(dc_name(node)));
 }
 
 bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t *node,
@@ -335,8 +320,7 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
     size_t i;
 
     json_array_foreach (terms, i, term)
-        if (!add_topology(place, term, node))
-            return false;
+        add_topology(place, term, node);
     if (!hash_json(json_pack("[sO]", dc_name(cached), place), hash))
         return false;
     (void)snprintf(ret, DC_CACHE_NAME_SIZE, DC_CACHE_NAME_PREFIX "%s", hash);
@@ -361,7 +345,6 @@ void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *w
     dc_autojson json_t *claim = copy_pvc_settings(wish->claim, wish->copied);
     char hash[DC_CACHE_HASH_SIZE];
     bool made =
-        claim &&
         hash_json(json_pack("[sssI]", key->source, key->version, key->shape,
                             (json_int_t)dc_cache_requested_bytes(wish->claim)),
                   hash) &&

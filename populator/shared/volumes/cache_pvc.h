@@ -78,14 +78,14 @@ struct dc_copied_keys {
 };
 /*
  * Computes the `source` hash of a cache key. Returns false if the source has no spec.cache, or
- * if out of memory.
+ * if hashing fails.
  */
 bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_HASH_SIZE]);
 bool dc_cache_hash_version(const char *version, const char *digest, const char *architecture,
                            char ret[DC_CACHE_HASH_SIZE]);
 /*
  * Computes the `version` hash for a Clone. Returns false if its source has no data yet, if a
- * pod can write to the source, or if out of memory.
+ * pod can write to the source, or if hashing fails.
  */
 bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
                                 char ret[DC_CACHE_HASH_SIZE]);
@@ -140,7 +140,7 @@ struct dc_cache_pvc_spec {
 };
 /*
  * Computes the name of a cached volume's local copy for `node`. Nodes with equal values for the
- * PV's topology keys get the same name. Returns false if out of memory.
+ * PV's topology keys get the same name. Returns false if hashing fails.
  */
 bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t *node,
                         char ret[DC_CACHE_NAME_SIZE]);

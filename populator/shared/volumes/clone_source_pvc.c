@@ -41,8 +41,7 @@ bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
            !dc_duplicate_pv_of(volume)[0] && !dc_is_read_only(volume);
 }
 
-int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
-                        struct dc_err *err)
+json_t *dc_copy_source_make(const struct dc_copy_source_spec *spec)
 {
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
     json_t *labels =
@@ -59,16 +58,10 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
         "storageClassName", spec->class, "volumeMode", spec->block ? "Block" : "Filesystem",
         "resources", dc_build_storage_request(size), "dataSource",
         dc_build_data_source(DC_KUBE_SNAPSHOT, spec->snapshot));
-    json_t *made = dc_assemble_object(DC_KUBE_PVC, meta, body);
 
-    if (!made || (spec->provisioner &&
-                  !dc_annotate_for_new_volume(dc_json_at(made, "metadata.annotations"),
-                                              spec->provisioner))) {
-        json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", name);
-    }
-    *ret = made;
-    return 0;
+    if (spec->provisioner)
+        dc_annotate_for_new_volume(dc_json_at(meta, "annotations"), spec->provisioner);
+    return dc_assemble_object(DC_KUBE_PVC, meta, body);
 }
 
 /* --- A second PV for the same storage --- */
@@ -179,16 +172,12 @@ int dc_duplicate_pv_make(struct dc_view *view, const struct dc_duplicate_pv_spec
         "{so ss s{ss ss ss ss}}", "accessModes", copy_access_modes(spec->origin),
         "persistentVolumeReclaimPolicy", "Retain", "claimRef", "apiVersion", "v1", "kind",
         "PersistentVolumeClaim", "namespace", spec->volumes_ns, "name", spec->claim);
-    bool ok = body != NULL;
 
-    for (size_t i = 0; ok && i < sizeof same / sizeof *same; i++) {
-        json_t *value = json_object_get(json_object_get(spec->origin, "spec"), same[i]);
-
-        ok = !value || dc_json_put(body, same[i], json_deep_copy(value));
-    }
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        dc_copy_member(body, json_object_get(spec->origin, "spec"), same[i]);
     /* secretNamespace defaults to the PVC's namespace, so set it to that of the user's PVC. */
-    if (ok && dc_json_at(body, "azureFile") && !dc_json_at(body, "azureFile.secretNamespace"))
-        ok = dc_json_put(
+    if (dc_json_at(body, "azureFile") && !dc_json_at(body, "azureFile.secretNamespace"))
+        dc_json_put(
             dc_json_at(body, "azureFile"), "secretNamespace",
             json_string(dc_json_text_or_empty(spec->origin, "spec.claimRef.namespace")));
     json_t *labels = json_pack("{ss ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label,
@@ -198,18 +187,17 @@ int dc_duplicate_pv_make(struct dc_view *view, const struct dc_duplicate_pv_spec
                   "annotations", DC_ANNOTATION_DUPLICATE_PV_OF, dc_name(spec->origin));
     json_t *made = dc_assemble_object(DC_KUBE_PV, metadata, body);
 
-    if (!ok || !made) {
-        json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for temporary PVC %s",
-                       spec->claim);
-    }
+    if (!made)
+        return dc_fail(
+            err, DC_INTERNAL, 0,
+            "cannot build the PV for temporary PVC %s: a name is missing or not valid UTF-8",
+            spec->claim);
     *ret = made;
     return 0;
 }
 
 /* Takes ownership of `volume_name`. */
-static int make_claim(const struct dc_duplicate_pv_spec *spec, json_t *volume_name,
-                      json_t **ret, struct dc_err *err)
+static json_t *make_claim(const struct dc_duplicate_pv_spec *spec, json_t *volume_name)
 {
     const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
     json_t *size = json_string(dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
@@ -221,18 +209,13 @@ static int make_claim(const struct dc_duplicate_pv_spec *spec, json_t *volume_na
         json_pack("{ss ss}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true");
     json_t *metadata = json_pack("{ss ss so}", "name", spec->claim, "namespace",
                                  spec->volumes_ns, "labels", labels);
-    json_t *made = dc_assemble_object(DC_KUBE_PVC, metadata, body);
 
-    if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
-    *ret = made;
-    return 0;
+    return dc_assemble_object(DC_KUBE_PVC, metadata, body);
 }
 
-int dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec, json_t **ret,
-                               struct dc_err *err)
+json_t *dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec)
 {
-    return make_claim(spec, make_volume_name(spec), ret, err);
+    return make_claim(spec, make_volume_name(spec));
 }
 
 /* --- Placeholders --- */
@@ -240,11 +223,9 @@ int dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec, json_t *
 /* The prefix of a placeholder's volumeName. No PV has such a name. */
 #define PLACEHOLDER_PREFIX "decant-placeholder-"
 
-int dc_placeholder_make(const struct dc_duplicate_pv_spec *spec, json_t **ret,
-                        struct dc_err *err)
+json_t *dc_placeholder_make(const struct dc_duplicate_pv_spec *spec)
 {
-    return make_claim(spec, json_sprintf(PLACEHOLDER_PREFIX "%s", dc_uid(spec->origin)), ret,
-                      err);
+    return make_claim(spec, json_sprintf(PLACEHOLDER_PREFIX "%s", dc_uid(spec->origin)));
 }
 
 const char *dc_placeholder_get_origin(const json_t *claim)

@@ -55,9 +55,8 @@ struct dc_copy_source_spec {
     bool block;
     uint64_t bytes;
 };
-/* Builds a PVC that restores the snapshot. The caller owns `*ret`. Fails with DC_NO_MEMORY. */
-int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
-                        struct dc_err *err);
+/* Returns a new PVC that restores the snapshot, or NULL if `spec` lacks a name. */
+json_t *dc_copy_source_make(const struct dc_copy_source_spec *spec);
 
 #define DC_DUPLICATE_PV_PREFIX "decant-"
 /* The buffer size for the name of a duplicate PV, "decant-source-<uid>". */
@@ -99,15 +98,13 @@ struct dc_duplicate_pv_spec {
 /* Fails with DC_PRECONDITION unless dc_may_duplicate_volume() permits it. */
 int dc_duplicate_pv_make(struct dc_view *view, const struct dc_duplicate_pv_spec *spec,
                          json_t **ret, struct dc_err *err);
-int dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec, json_t **ret,
-                               struct dc_err *err);
+json_t *dc_duplicate_pv_make_claim(const struct dc_duplicate_pv_spec *spec);
 
 /*
  * Builds a placeholder: a PVC like that of a duplicate PV, which stays Pending. Where
  * duplicates are forbidden, it owns a worker pod's objects, including the snapshot that the pod
  * reads.
  */
-int dc_placeholder_make(const struct dc_duplicate_pv_spec *spec, json_t **ret,
-                        struct dc_err *err);
+json_t *dc_placeholder_make(const struct dc_duplicate_pv_spec *spec);
 /* Returns the UID of the PV that a placeholder stands for, or NULL for any other PVC. */
 const char *dc_placeholder_get_origin(const json_t *claim);

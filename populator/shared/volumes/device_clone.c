@@ -339,15 +339,13 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
         "volumeMode",
         dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ? "Block" : "Filesystem",
         "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
-    dc_autojson json_t *clone = dc_assemble_object(DC_KUBE_PVC, metadata, claim_spec);
+    json_t *clone = dc_assemble_object(DC_KUBE_PVC, metadata, claim_spec);
     json_t *annotations = dc_json_at(clone, "metadata.annotations");
 
-    if (tenant &&
-        !dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(dc_namespace(tenant))))
-        return NULL;
-    return dc_annotate_for_new_volume(annotations, tenant ? NULL : get_driver(spec))
-               ? dc_steal(clone)
-               : NULL;
+    if (tenant)
+        dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(dc_namespace(tenant)));
+    dc_annotate_for_new_volume(annotations, tenant ? NULL : get_driver(spec));
+    return clone;
 }
 
 /* Creates a placeholder's VolumeSnapshot or, once that exists, its content. */
@@ -367,16 +365,16 @@ static void snapshot_source_volume(const struct dc_device_clone_spec *spec,
         .class = choose_snapshot_class(spec),
         .node = node ? node : "",
         .is_owned = true};
-    json_t *object = NULL;
 
-    if (!snapshot && dc_shared_snapshot_make(&request, &object, &out->failure) == 0)
-        dc_create(out, DC_KUBE_SNAPSHOT, object);
-    if (!snapshot || dc_shared_snapshot_make_content(&request, dc_uid(snapshot), &object,
-                                                     &out->failure) != 0)
+    if (!snapshot) {
+        dc_create(out, DC_KUBE_SNAPSHOT, dc_shared_snapshot_make(&request));
         return;
-    out->incomplete |= !dc_json_put(dc_json_at(object, "metadata.annotations"), MAY_BE_DELETED,
-                                    json_string("yes"));
-    dc_create(out, DC_KUBE_SNAPSHOTCONTENT, object);
+    }
+    json_t *content = dc_shared_snapshot_make_content(&request, dc_uid(snapshot));
+
+    dc_json_put(dc_json_at(content, "metadata.annotations"), MAY_BE_DELETED,
+                json_string("yes"));
+    dc_create(out, DC_KUBE_SNAPSHOTCONTENT, content);
 }
 
 void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out)

@@ -61,16 +61,17 @@ bool dc_new_volume_is_retained(struct dc_view *view, const char *class)
                             "reclaimPolicy", "Delete");
 }
 
-bool dc_annotate_provisioner(json_t *annotations, const char *provisioner)
+void dc_annotate_provisioner(json_t *annotations, const char *provisioner)
 {
-    return dc_json_put(annotations, DC_ANNOTATION_PROVISIONER, json_string(provisioner)) &&
-           dc_json_put(annotations, DC_ANNOTATION_BETA_PROVISIONER, json_string(provisioner));
+    dc_json_put(annotations, DC_ANNOTATION_PROVISIONER, json_string(provisioner));
+    dc_json_put(annotations, DC_ANNOTATION_BETA_PROVISIONER, json_string(provisioner));
 }
 
-bool dc_annotate_for_new_volume(json_t *annotations, const char *provisioner)
+void dc_annotate_for_new_volume(json_t *annotations, const char *provisioner)
 {
-    return dc_json_put(annotations, DC_ANNOTATION_BIND_COMPLETED, json_string("not yet")) &&
-           (!provisioner || dc_annotate_provisioner(annotations, provisioner));
+    dc_json_put(annotations, DC_ANNOTATION_BIND_COMPLETED, json_string("not yet"));
+    if (provisioner)
+        dc_annotate_provisioner(annotations, provisioner);
 }
 
 bool dc_new_volume_is_awaited(const json_t *claim)

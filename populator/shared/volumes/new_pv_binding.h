@@ -35,14 +35,11 @@ bool dc_new_volume_is_retained(struct dc_view *view, const char *class);
 
 /*
  * Adds the annotations that keep a new PVC from binding to an existing PV. If `provisioner` is
- * NULL, provisioning waits for dc_request_provisioning(). Returns false if out of memory.
+ * NULL, provisioning waits for dc_request_provisioning().
  */
-bool dc_annotate_for_new_volume(json_t *annotations, const char *provisioner);
-/*
- * Adds the storage-provisioner annotations, which start provisioning. Returns false if out of
- * memory.
- */
-bool dc_annotate_provisioner(json_t *annotations, const char *provisioner);
+void dc_annotate_for_new_volume(json_t *annotations, const char *provisioner);
+/* Adds the storage-provisioner annotations, which start provisioning. */
+void dc_annotate_provisioner(json_t *annotations, const char *provisioner);
 /* Returns whether provisioning has not been requested for the PVC yet. */
 bool dc_new_volume_is_deferred(const json_t *claim);
 /* Patches a PVC whose provisioning was deferred, so that provisioning starts. */
@@ -81,7 +78,7 @@ const char *dc_find_fillable_static_pv(struct dc_view *view, const char *class,
 
 /* Returns whether ReadOnlyMany is the only access mode of a PVC or PV. */
 bool dc_is_read_only(const json_t *object);
-/* Returns a new claimRef for the PVC, or NULL if out of memory. */
+/* Returns a new claimRef for the PVC. */
 json_t *dc_make_claim_ref(const json_t *claim);
 
 /*

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "chain/lineage.h"
 #include "runtime/move_names.h"
@@ -109,11 +109,8 @@ static const char *get_amount_text(const json_t *quota, const char *list,
     return json_string_value(json_object_get(dc_json_at(quota, list), format_resource(r, key)));
 }
 
-/*
- * Collects the ResourceQuota limits on `resources` that apply to the PVC. Returns false if out
- * of memory.
- */
-static bool find_limits(struct dc_view *v, const json_t *claim,
+/* Collects the ResourceQuota limits on `resources` that apply to the PVC. */
+static void find_limits(struct dc_view *v, const json_t *claim,
                         const struct quota_resource *resources, size_t n,
                         struct quota_limits *ret)
 {
@@ -121,9 +118,7 @@ static bool find_limits(struct dc_view *v, const json_t *claim,
     const json_t *quota;
     size_t i;
 
-    ret->all = calloc(json_array_size(quotas) * n + 1, sizeof *ret->all);
-    if (!ret->all)
-        return false;
+    ret->all = dc_xcalloc(json_array_size(quotas) * n, sizeof *ret->all);
     json_array_foreach (quotas, i, quota) {
         for (size_t r = 0; r < n; r++) {
             struct limit limit = {quota, resources[r],
@@ -134,7 +129,6 @@ static bool find_limits(struct dc_view *v, const json_t *claim,
                 ret->all[ret->n++] = limit;
         }
     }
-    return true;
 }
 
 static uint64_t get_request(const json_t *claim)
@@ -206,7 +200,7 @@ static const struct limit *find_exceeded_limit(struct dc_view *v,
 
 /* --- A PV that is larger than its PVC --- */
 
-/* Returns what the other PVCs leave of the quotas, or 0 if out of memory. */
+/* Returns what the other PVCs leave of the quotas. */
 static uint64_t find_unused_quota(struct dc_view *v, const json_t *claim)
 {
     const struct quota_resource resources[] = {
@@ -217,8 +211,7 @@ static uint64_t find_unused_quota(struct dc_view *v, const json_t *claim)
     uint64_t unused = UINT64_MAX;
     size_t i;
 
-    if (!find_limits(v, claim, resources, DC_LEN(resources), &limits))
-        return 0;
+    find_limits(v, claim, resources, DC_LEN(resources), &limits);
     if (limits.n == 0)
         return unused;
     const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
@@ -417,25 +410,24 @@ bool dc_find_quota_excess(const json_t *quotas, const json_t *claim,
 char *dc_format_quota_usage(const json_t *claims)
 {
     dc_autojson json_t *seen = json_object();
-    dc_autofree char *text = strdup("");
+    char *text = dc_xstrdup("");
     struct quota_resource resources[CLAIM_RESOURCES];
     char name[RESOURCE_NAME_SIZE];
     const json_t *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        for (size_t r = 0, n = list_resources(claim, resources); text && r < n; r++) {
+        for (size_t r = 0, n = list_resources(claim, resources); r < n; r++) {
             if (json_object_get(seen, format_resource(resources[r], name)))
                 continue;
-            if (!dc_json_put(seen, name, json_true()))
-                return NULL;
+            json_object_set_new_nocheck(seen, name, json_true());
             dc_autofree char *before = text;
 
-            text = dc_asprintf("%s%s%s=%llu", before, before[0] ? "," : "", name,
-                               (unsigned long long)sum_usage(NULL, resources[r], claims));
+            text = dc_xasprintf("%s%s%s=%llu", before, before[0] ? "," : "", name,
+                                (unsigned long long)sum_usage(NULL, resources[r], claims));
         }
     }
-    return dc_steal(text);
+    return text;
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */
@@ -462,18 +454,15 @@ static int compare_age(const void *left, const void *right)
 
 /*
  * Charges the PVCs that use storage, and older pending PVCs that fit. PVCs that are reconciled
- * at the same time thus agree on which gets the remaining quota. Returns false if out of
- * memory.
+ * at the same time thus agree on which gets the remaining quota.
  */
-static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const char *class,
+static void charge_earlier_claims(struct dc_view *v, const json_t *claim, const char *class,
                                   struct quota_limits *limits)
 {
     const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
-    const json_t **older = calloc(json_array_size(claims) + 1, sizeof(const json_t *));
+    const json_t **older = dc_xcalloc(json_array_size(claims), sizeof(const json_t *));
     size_t i, n = 0;
 
-    if (!older)
-        return false;
     json_array_foreach (claims, i, other) {
         if (!counts_for_class(v, other, class) || dc_json_is_same_object(other, claim))
             continue;
@@ -487,7 +476,6 @@ static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const 
         if (!find_exceeded_limit(v, limits, older[i], get_request(older[i])))
             charge_claim(v, limits, older[i]);
     free(older);
-    return true;
 }
 
 int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *err)
@@ -500,9 +488,9 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
     /* In the volumes namespace, Kubernetes applies the quota to the temporary PVC. */
     if (!class || strcmp(dc_namespace(claim), v->config->volumes_ns) == 0)
         return 0;
-    if (!find_limits(v, claim, resources, DC_LEN(resources), &limits) ||
-        (limits.n > 0 && !charge_earlier_claims(v, claim, class, &limits)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "quota of StorageClass %s", class);
+    find_limits(v, claim, resources, DC_LEN(resources), &limits);
+    if (limits.n > 0)
+        charge_earlier_claims(v, claim, class, &limits);
     if (!dc_caches_are_synced(v->caches, DC_KUBE_RESOURCEQUOTA))
         return dc_fail(
             err, DC_UNAVAILABLE, 0,

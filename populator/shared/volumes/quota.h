@@ -43,7 +43,7 @@ int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_chan
 /* Whether one of the ResourceQuotas limits the number or the size of PVCs like this one. */
 bool dc_is_limited_by_quota(const json_t *quotas, const json_t *claim);
 
-/* Returns a PVC that would use as much quota as the PV, or NULL if out of memory. */
+/* Returns a PVC that would use as much quota as the PV. */
 json_t *dc_describe_as_claim(const json_t *volume);
 
 /* Arrays of PVCs. */
@@ -65,6 +65,6 @@ bool dc_find_quota_excess(const json_t *quotas, const json_t *claim,
 
 /*
  * Formats what the PVCs use, as in "persistentvolumeclaims=1,requests.storage=1024", in total
- * and for each StorageClass. The caller frees it. Returns NULL if out of memory.
+ * and for each StorageClass. The caller frees it.
  */
 char *dc_format_quota_usage(const json_t *claims);

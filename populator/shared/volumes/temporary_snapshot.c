@@ -125,8 +125,7 @@ static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const c
                      "annotations", annotations);
 }
 
-int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,
-                            struct dc_err *err)
+json_t *dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec)
 {
     char content[DC_CONTENT_NAME_SIZE];
     json_t *body;
@@ -145,13 +144,10 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
     json_t *made =
         json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind", "VolumeSnapshot",
                   "metadata", make_metadata(spec, spec->volumes_ns, spec->name), "spec", body);
-    if (spec->is_owned && !dc_json_append(json_object_get(made, "metadata"), "ownerReferences",
-                                          dc_owner_ref(DC_KUBE_PVC, spec->origin, false)))
-        json_decref(dc_steal(made));
-    if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "VolumeSnapshot %s", spec->name);
-    *ret = made;
-    return 0;
+    if (spec->is_owned)
+        dc_json_append(json_object_get(made, "metadata"), "ownerReferences",
+                       dc_owner_ref(DC_KUBE_PVC, spec->origin, false));
+    return made;
 }
 
 static json_t *make_content_for_snapshot(const struct dc_shared_snapshot_spec *spec,
@@ -187,8 +183,8 @@ static json_t *make_content_for_claim(const struct dc_shared_snapshot_spec *spec
                      mode ? mode : "Filesystem");
 }
 
-int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
-                                    const char *snapshot_uid, json_t **ret, struct dc_err *err)
+json_t *dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
+                                        const char *snapshot_uid)
 {
     char name[DC_CONTENT_NAME_SIZE];
     json_t *ref = json_pack("{ss ss ss ss ss*}", "apiVersion", CONTENT_VERSION, "kind",
@@ -196,16 +192,11 @@ int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
                             "uid", spec->snapshot ? NULL : snapshot_uid);
     json_t *body = spec->snapshot ? make_content_for_snapshot(spec, ref)
                                   : make_content_for_claim(spec, ref);
-    json_t *made =
-        json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind",
-                  "VolumeSnapshotContent", "metadata",
-                  make_metadata(spec, NULL,
-                                dc_shared_snapshot_content_name(
-                                    spec->name, spec->snapshot ? NULL : snapshot_uid, name)),
-                  "spec", body);
 
-    if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "content of VolumeSnapshot %s", spec->name);
-    *ret = made;
-    return 0;
+    return json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind",
+                     "VolumeSnapshotContent", "metadata",
+                     make_metadata(spec, NULL,
+                                   dc_shared_snapshot_content_name(
+                                       spec->name, spec->snapshot ? NULL : snapshot_uid, name)),
+                     "spec", body);
 }

@@ -64,13 +64,12 @@ struct dc_shared_snapshot_spec {
     bool is_owned; /* The snapshot is deleted with `origin`, which is a PVC. */
 };
 /*
- * These return a new object in `*ret`, or fail with DC_NO_MEMORY. `snapshot_uid` is used only
- * if the source is a PVC.
+ * These return a new object, or NULL if `spec` lacks a name or its members. `snapshot_uid` is
+ * used only if the source is a PVC.
  */
-int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,
-                            struct dc_err *err);
-int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
-                                    const char *snapshot_uid, json_t **ret, struct dc_err *err);
+json_t *dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec);
+json_t *dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
+                                        const char *snapshot_uid);
 /*
  * dc_shared_snapshot_content_name() names the VolumeSnapshotContent after `snapshot_uid` if the
  * source is a PVC. Otherwise pass NULL, and it uses the snapshot's name.

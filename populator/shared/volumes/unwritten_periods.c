@@ -17,8 +17,8 @@ const char *dc_get_unwritten_period(struct dc_view *view, const json_t *claim)
         dc_json_object_at(dc_caches_get_pod_history(view->caches), dc_namespace(claim));
 
     if (!json_object_get(periods, dc_name(claim)))
-        view->incomplete |= !dc_json_put(periods, dc_name(claim),
-                                         json_sprintf("%08x%08x", arc4random(), arc4random()));
+        dc_json_put(periods, dc_name(claim),
+                    json_sprintf("%08x%08x", arc4random(), arc4random()));
     return json_string_value(json_object_get(periods, dc_name(claim)));
 }
 

@@ -10,9 +10,9 @@
 #include "runtime/frame/view.h"
 
 /*
- * Returns the name of the PVC's current period, beginning one if necessary, or NULL if out of
- * memory. The caller has checked that no pod can write to the PVC at this moment. The name is
- * valid until the period ends.
+ * Returns the name of the PVC's current period, beginning one if necessary. The caller has
+ * checked that no pod can write to the PVC at this moment. The name is valid until the period
+ * ends.
  */
 const char *dc_get_unwritten_period(struct dc_view *view, const json_t *claim);
 

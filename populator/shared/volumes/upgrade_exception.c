@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/storage_class.h"
 #include "schedules/scheduled_snapshot.h"
@@ -40,24 +41,14 @@ static const char *format_storage(const json_t *class, const json_t *pv,
     return ret;
 }
 
-static bool lists_storage(const json_t *list, const char *storage)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (list, i, item)
-        if (strcmp(json_string_value(item), storage) == 0)
-            return true;
-    return false;
-}
-
-static void add_storage(struct dc_view *v, json_t *list, const json_t *class, const json_t *pv)
+static void add_storage(json_t *list, const json_t *class, const json_t *pv)
 {
     char buffer[STORAGE_NAME_SIZE];
     const char *storage = format_storage(class, pv, buffer);
 
-    if (storage && json_array_size(list) < STORAGE_MAX && !lists_storage(list, storage))
-        v->incomplete |= json_array_append_new(list, json_string(storage)) != 0;
+    if (storage && json_array_size(list) < STORAGE_MAX &&
+        !dc_json_strings_contain(list, storage))
+        json_array_append_new(list, json_string(storage));
 }
 
 /* A schedule reads the PVCs that it copies. */
@@ -71,7 +62,7 @@ static void add_copied_storage(struct dc_view *v, const json_t *snapshot, const 
                          : NULL;
 
     if (dc_json_str(volume, "copyName"))
-        add_storage(v, list, dc_class_of(v, json_object_get(volume, "claim")),
+        add_storage(list, dc_class_of(v, json_object_get(volume, "claim")),
                     dc_view_get(v, DC_KUBE_PV, NULL, pv));
 }
 
@@ -86,7 +77,7 @@ static void add_exported_storage(struct dc_view *v, const json_t *snapshot,
         chosen ? dc_view_hold(v, json_pack("{s{ss}}", "spec", "storageClassName", chosen))
                : json_object_get(volume, "claim");
 
-    add_storage(v, list, dc_class_of(v, claim), NULL);
+    add_storage(list, dc_class_of(v, claim), NULL);
 }
 
 /* --- The record --- */
@@ -166,8 +157,9 @@ bool dc_export_keeps_route(struct dc_view *v, const json_t *owner, const json_t 
 {
     char storage[STORAGE_NAME_SIZE];
 
-    return pv && lists_storage(json_object_get(dc_get_upgrade_exceptions(v, owner), "storage"),
-                               format_storage(dc_class_of(v, pv), pv, storage));
+    return pv && dc_json_strings_contain(
+                     json_object_get(dc_get_upgrade_exceptions(v, owner), "storage"),
+                     format_storage(dc_class_of(v, pv), pv, storage));
 }
 
 /* Returns the schedule that has taken the snapshot, or NULL. */
@@ -217,20 +209,20 @@ static void end_destination_exception(json_t *record)
 }
 
 /* An earlier release did not report its route, so its runs end no exception. */
-static bool update_route(json_t *record, const struct dc_exception_findings *f)
+static void update_route(json_t *record, const struct dc_exception_findings *f)
 {
     const json_t *volume;
     size_t i;
 
     if (!json_object_get(record, "storage"))
-        return true;
+        return;
     json_array_foreach (f->volumes, i, volume)
-        if (dc_json_str(volume, "keptRoute"))
-            return json_object_set(record, "keptRoute", json_object_get(volume, "keptRoute")) ==
-                   0;
+        if (dc_json_str(volume, "keptRoute")) {
+            dc_copy_member(record, volume, "keptRoute");
+            return;
+        }
     if (dc_time_s(f->run, "metadata.creationTimestamp") > dc_time_s(record, "since"))
         end_route_exception(record);
-    return true;
 }
 
 static bool update_destination(json_t *record, const struct dc_exception_findings *f)
@@ -277,8 +269,8 @@ void dc_report_upgrade_exceptions(struct dc_view *v, const json_t *schedule,
         end_route_exception(record);
         end_destination_exception(record);
     }
-    out->incomplete |= !update_route(record, findings) ||
-                       !update_destination(record, findings) ||
+    update_route(record, findings);
+    out->incomplete |= !update_destination(record, findings) ||
                        json_object_set(out->status, "upgradeExceptions", record) != 0;
     report_exception(v, schedule, DC_ROUTE_KEPT, "reads untested storage without a reader pod",
                      dc_json_str(record, "keptRoute"), out);

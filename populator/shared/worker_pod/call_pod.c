@@ -14,6 +14,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "plan/plan.h"
 #include "runtime/certs/cert_secrets.h"
@@ -81,7 +82,7 @@ static void create_pod(struct dc_view *view, const struct dc_call_pod *p,
                    dc_hash_text(view->key), (uint32_t)view->wall_ms);
     if (dc_worker_make_probe_pod(&spec, &pod, &out->failure) != 0)
         return;
-    out->incomplete |= !dc_worker_avoid_failed_nodes(pod, failed_nodes);
+    dc_worker_avoid_failed_nodes(pod, failed_nodes);
     dc_worker_create(view, dc_steal(pod), out);
     out->step = STEP_CREATE_POD;
 }
@@ -126,15 +127,6 @@ static void handle_response(struct dc_view *view, struct dc_call_pod *p)
     }
 }
 
-static bool must_back_off(const struct dc_view *view, const struct dc_call_pod *p,
-                          struct dc_outcome *out)
-{
-    if (view->now_ms >= p->retry_ms)
-        return false;
-    dc_wake_in(out, p->retry_ms - view->now_ms);
-    return true;
-}
-
 static void await_pod(struct dc_view *view, struct dc_call_pod *p, const json_t *pod,
                       const struct dc_worker_report *report, struct dc_outcome *out)
 {
@@ -142,7 +134,7 @@ static void await_pod(struct dc_view *view, struct dc_call_pod *p, const json_t 
     struct dc_agent_pod callee;
 
     if (dc_worker_pod_runs(pod, &callee)) {
-        if (must_back_off(view, p, out))
+        if (dc_wait_until(out, view, p->retry_ms))
             return;
         dc_call_list_jobs((struct dc_job_call){p->user.agents, &callee, out});
         out->step = STEP_CALL;
@@ -158,7 +150,7 @@ static void await_pod(struct dc_view *view, struct dc_call_pod *p, const json_t 
 void dc_call_pod_avoid_node(struct dc_call_pod *p, const char *node)
 {
     free(p->failed_node);
-    p->failed_node = node ? strdup(node) : NULL;
+    p->failed_node = node ? dc_xstrdup(node) : NULL;
 }
 
 static void delete_pod(struct dc_call_pod *p, const json_t *pod, struct dc_outcome *out)
@@ -266,7 +258,7 @@ void dc_call_pod_reconcile(struct dc_view *view, struct dc_call_pod *p,
         delete_pod(p, second, out);
     else if (pod)
         maintain_pod(view, p, pod, template, out);
-    else if (p->user.is_in_use && !must_back_off(view, p, out))
+    else if (p->user.is_in_use && !dc_wait_until(out, view, p->retry_ms))
         create_pod(view, p, template, out);
     if (out->failure.kind != DC_OK)
         report_problem(view, p, "WorkerRefused", out->failure.msg);

@@ -85,7 +85,7 @@ static json_t *get_node_affinity(json_t *spec)
 
 /*
  * Adds `fields` to every required node affinity term, since the terms are alternatives. Returns
- * false if out of memory.
+ * false if a term of the PodTemplate is not an object.
  */
 static bool avoid_nodes(json_t *spec, const json_t *fields)
 {
@@ -93,9 +93,8 @@ static bool avoid_nodes(json_t *spec, const json_t *fields)
     json_t *term, *field;
     size_t i, k;
 
-    if (json_array_size(json_object_get(required, "nodeSelectorTerms")) == 0 &&
-        !dc_json_append(required, "nodeSelectorTerms", json_object()))
-        return false;
+    if (json_array_size(json_object_get(required, "nodeSelectorTerms")) == 0)
+        dc_json_append(required, "nodeSelectorTerms", json_object());
     json_array_foreach (json_object_get(required, "nodeSelectorTerms"), i, term)
         json_array_foreach (fields, k, field)
             if (!dc_json_append(term, "matchFields", json_incref(field)))
@@ -103,18 +102,16 @@ static bool avoid_nodes(json_t *spec, const json_t *fields)
     return true;
 }
 
-bool dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes)
+void dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes)
 {
     const char *key;
     json_t *node;
 
     json_object_foreach (failed_nodes, key, node)
-        if (json_string_length(node) > 0 &&
-            !dc_json_append(get_node_affinity(json_object_get(pod, "spec")), PREFERRED,
-                            json_pack("{si s{s[o]}}", "weight", 100, "preference",
-                                      "matchFields", exclude_node(json_string_value(node)))))
-            return false;
-    return true;
+        if (json_string_length(node) > 0)
+            dc_json_append(get_node_affinity(json_object_get(pod, "spec")), PREFERRED,
+                           json_pack("{si s{s[o]}}", "weight", 100, "preference", "matchFields",
+                                     exclude_node(json_string_value(node))));
 }
 
 static bool tolerate_node(json_t *spec, const json_t *node)
@@ -134,13 +131,12 @@ static bool tolerate_node(json_t *spec, const json_t *node)
 }
 
 /* Lets a worker read a volume from a node that is being retired. Imports wait instead. */
-static bool tolerate_cordon(json_t *spec)
+static void tolerate_cordon(json_t *spec)
 {
-    if (!dc_json_find(json_object_get(spec, "volumes"), "name", DC_WORKER_SOURCE_VOLUME))
-        return true;
-    return dc_json_append(spec, "tolerations",
-                          json_pack("{ss ss ss}", "key", "node.kubernetes.io/unschedulable",
-                                    "operator", "Exists", "effect", "NoSchedule"));
+    if (dc_json_find(json_object_get(spec, "volumes"), "name", DC_WORKER_SOURCE_VOLUME))
+        dc_json_append(spec, "tolerations",
+                       json_pack("{ss ss ss}", "key", "node.kubernetes.io/unschedulable",
+                                 "operator", "Exists", "effect", "NoSchedule"));
 }
 
 /*
@@ -172,13 +168,10 @@ static bool place_pod(struct dc_view *view, json_t *pod)
         if (!reaches_all_volumes(&d, node) || !dc_placement_allows(spec, node))
             continue;
         n_reaching++;
-        if (!has_drivers(view, &d, node)) {
-            if (json_array_append_new(lacking, exclude_node(dc_name(node))) != 0)
-                return false;
-        } else if (!best ||
-                   dc_node_availability(node, spec) < dc_node_availability(best, spec)) {
+        if (!has_drivers(view, &d, node))
+            json_array_append_new(lacking, exclude_node(dc_name(node)));
+        else if (!best || dc_node_availability(node, spec) < dc_node_availability(best, spec))
             best = node;
-        }
     }
     /*
      * Never exclude all nodes: the pod would stay Pending forever, although the CSI plugin may
@@ -186,9 +179,8 @@ static bool place_pod(struct dc_view *view, json_t *pod)
      */
     if (best && json_array_size(lacking) > 0 && !avoid_nodes(spec, lacking))
         return false;
-    if (d.is_local && (n_reaching == 1 || dc_json_bool(best, "spec.unschedulable")) &&
-        !tolerate_cordon(spec))
-        return false;
+    if (d.is_local && (n_reaching == 1 || dc_json_bool(best, "spec.unschedulable")))
+        tolerate_cordon(spec);
     node = dc_view_get(view, DC_KUBE_NODE, NULL, d.selected);
     /* A probe pod has no volume, and must run even if all nodes are dedicated. */
     if (!node && (d.is_local || d.n == 0))

@@ -98,15 +98,14 @@ static bool add_containers(json_t *pod, const json_t *worker, const char *image)
         json_pack("[sss]", "/usr/lib/decant/" PROGRAM ".static", "install", MOUNT_PATH));
     json_t *policy = json_object_get(worker, "imagePullPolicy");
 
-    if (install && policy)
-        (void)json_object_set(install, "imagePullPolicy", policy);
-    if (!dc_json_append(pod, "initContainers", install))
-        return false;
+    if (policy)
+        json_object_set(install, "imagePullPolicy", policy);
+    dc_json_append(pod, "initContainers", install);
     /* A native sidecar (Kubernetes 1.29) starts before the worker and stops after it. */
     json_t *other = make_container(
         VOLUME, image, json_pack("[ssss]", MOUNT_PATH "/" PROGRAM, "serve", SOCKET, "/"));
-    return other && dc_json_put(other, "restartPolicy", json_string("Always")) &&
-           dc_json_append(pod, "initContainers", other);
+    dc_json_put(other, "restartPolicy", json_string("Always"));
+    return dc_json_append(pod, "initContainers", other);
 }
 
 /* --- The pod --- */
@@ -126,16 +125,12 @@ static json_t *get_architecture(const char *platform)
  */
 static bool select_nodes(json_t *pod, const char *platform)
 {
-    json_t *selector = json_object_get(pod, "nodeSelector");
-
     if (!platform || !platform[0])
         return true;
-    if (!selector) {
-        selector = json_object();
-        if (!dc_json_put(pod, "nodeSelector", selector))
-            return false;
-    }
-    return dc_json_put(selector, "kubernetes.io/arch", get_architecture(platform));
+    if (!json_object_get(pod, "nodeSelector"))
+        dc_json_put(pod, "nodeSelector", json_object());
+    return dc_json_put(json_object_get(pod, "nodeSelector"), "kubernetes.io/arch",
+                       get_architecture(platform));
 }
 
 bool dc_worker_add_image(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
@@ -145,12 +140,14 @@ bool dc_worker_add_image(json_t *pod, json_t *container, const struct dc_worker_
         mounts ? json_pack("{ss s{ss}}", "name", VOLUME, "image", "reference", spec->image)
                : json_pack("{ss s{ss}}", "name", VOLUME, "emptyDir", "sizeLimit", "16Mi");
 
-    return select_nodes(pod, spec->architecture) && dc_json_append(pod, "volumes", volume) &&
-           (mounts || add_containers(pod, container, spec->image)) &&
-           dc_json_append(container, "volumeMounts",
-                          json_pack("{ss ss sb}", "name", VOLUME, "mountPath", MOUNT_PATH,
-                                    "readOnly", 1)) &&
-           dc_json_append(
-               container, "args",
-               json_string(mounts ? "--source-image=" MOUNT_PATH : "--source-image=" SOCKET));
+    if (!dc_json_append(pod, "volumes", volume) || !select_nodes(pod, spec->architecture) ||
+        (!mounts && !add_containers(pod, container, spec->image)))
+        return false;
+    dc_json_append(
+        container, "volumeMounts",
+        json_pack("{ss ss sb}", "name", VOLUME, "mountPath", MOUNT_PATH, "readOnly", 1));
+    dc_json_append(
+        container, "args",
+        json_string(mounts ? "--source-image=" MOUNT_PATH : "--source-image=" SOCKET));
+    return true;
 }

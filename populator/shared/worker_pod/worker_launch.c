@@ -46,8 +46,7 @@ static int create_pod(struct dc_view *view, const struct dc_worker_spec *spec,
                        "a pod named %s exists in the volumes namespace but was not created by "
                        "Decant; an administrator has to delete it",
                        dc_name(pod));
-    if (!dc_worker_avoid_failed_nodes(pod, spec->failed_nodes))
-        return dc_fail(err, DC_NO_MEMORY, 0, "pod %s", dc_name(pod));
+    dc_worker_avoid_failed_nodes(pod, spec->failed_nodes);
     dc_worker_create(view, dc_steal(pod), out);
     return 0;
 }
@@ -77,12 +76,11 @@ int dc_launch_duplicate_pv(struct dc_view *view, const struct dc_duplicate_pv_re
         dc_create(out, DC_KUBE_PV, dc_steal(object));
         return 0;
     }
-    if ((request->is_placeholder ? dc_placeholder_make(spec, &object, err)
-                                 : dc_duplicate_pv_make_claim(spec, &object, err)) != 0)
-        return -1;
-    if (request->labels_claim && !dc_json_put(dc_json_at(object, "metadata.labels"),
-                                              spec->label, json_string(spec->value)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
+    object =
+        request->is_placeholder ? dc_placeholder_make(spec) : dc_duplicate_pv_make_claim(spec);
+    if (request->labels_claim)
+        out->incomplete |= !dc_json_put(dc_json_at(object, "metadata.labels"), spec->label,
+                                        json_string(spec->value));
     dc_create_claim(view, request->user, dc_steal(object), out);
     return 0;
 }

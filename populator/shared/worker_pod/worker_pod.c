@@ -66,16 +66,13 @@ void dc_worker_hash_template(const json_t *template, char ret[DC_WORKER_HASH_SIZ
 
 /* --- JSON helpers --- */
 
-/*
- * Sets a key unless the PodTemplate has set it. Takes ownership of `value`, and returns false
- * if out of memory.
- */
-static bool set_default(json_t *object, const char *key, json_t *value)
+/* Sets a key unless the PodTemplate has set it. Takes ownership of `value`. */
+static void set_default(json_t *object, const char *key, json_t *value)
 {
-    if (!json_object_get(object, key))
-        return dc_json_put(object, key, value);
-    json_decref(value);
-    return true;
+    if (json_object_get(object, key))
+        json_decref(value);
+    else
+        dc_json_put(object, key, value);
 }
 
 /*
@@ -140,33 +137,30 @@ static bool has_writable_source(const struct dc_worker_spec *spec)
  * Turns the fsGroup into a supplemental group, so that the kubelet does not change file
  * ownership.
  */
-static bool drop_fs_group(json_t *pod)
+static void drop_fs_group(json_t *pod)
 {
     json_t *context = json_object_get(pod, "securityContext");
     json_t *group = json_object_get(context, "fsGroup");
 
-    if (group && !dc_json_append(context, "supplementalGroups", json_incref(group)))
-        return false;
+    if (group)
+        dc_json_append(context, "supplementalGroups", json_incref(group));
     (void)json_object_del(context, "fsGroup");
-    return true;
 }
 
-static bool secure_pod(json_t *pod, bool root)
+static void secure_pod(json_t *pod, bool root)
 {
     json_t *context = dc_json_object_at(pod, "securityContext");
     json_int_t uid = root ? 0 : DC_WORKER_UID;
 
-    if (!context ||
-        !set_default(context, "seccompProfile", json_pack("{ss}", "type", "RuntimeDefault")) ||
-        !set_default(context, "runAsUser", json_integer(uid)) ||
-        !set_default(context, "runAsGroup", json_integer(uid)))
-        return false;
+    set_default(context, "seccompProfile", json_pack("{ss}", "type", "RuntimeDefault"));
+    set_default(context, "runAsUser", json_integer(uid));
+    set_default(context, "runAsGroup", json_integer(uid));
     /* The template may ask for root too. The kubelet would refuse that with runAsNonRoot. */
     if (dc_json_int(context, "runAsUser") == 0)
-        return true;
-    return dc_json_put(context, "runAsNonRoot", json_true()) &&
-           set_default(context, "fsGroup", json_integer(DC_WORKER_UID)) &&
-           set_default(context, "fsGroupChangePolicy", json_string("OnRootMismatch"));
+        return;
+    dc_json_put(context, "runAsNonRoot", json_true());
+    set_default(context, "fsGroup", json_integer(DC_WORKER_UID));
+    set_default(context, "fsGroupChangePolicy", json_string("OnRootMismatch"));
 }
 
 /*
@@ -233,14 +227,13 @@ static bool has_state_volume(const json_t *container)
     return false;
 }
 
-static bool secure_container(json_t *container, const struct dc_worker_spec *spec, bool root)
+static void secure_container(json_t *container, const struct dc_worker_spec *spec, bool root)
 {
     json_t *context = dc_json_object_at(container, "securityContext");
 
-    return context && set_default(context, "allowPrivilegeEscalation", json_false()) &&
-           set_default(context, "readOnlyRootFilesystem",
-                       json_boolean(has_state_volume(container))) &&
-           set_default(context, "capabilities", make_capabilities(container, spec, root));
+    set_default(context, "allowPrivilegeEscalation", json_false());
+    set_default(context, "readOnlyRootFilesystem", json_boolean(has_state_volume(container)));
+    set_default(context, "capabilities", make_capabilities(container, spec, root));
 }
 
 /* --- The pod --- */
@@ -249,7 +242,7 @@ static bool secure_container(json_t *container, const struct dc_worker_spec *spe
  * Adds a PVC to the pod as the block device `device` or, if that is NULL, mounted at `path`.
  * `read_only` applies to the pod's volume, and so reaches the CSI driver.
  */
-static bool add_claim(json_t *pod, json_t *container, const char *volume, const char *claim,
+static void add_claim(json_t *pod, json_t *container, const char *volume, const char *claim,
                       const char *device, const char *path, bool read_only)
 {
     json_t *use = device
@@ -257,10 +250,10 @@ static bool add_claim(json_t *pod, json_t *container, const char *volume, const 
                       : json_pack("{ss ss so*}", "name", volume, "mountPath", path, "readOnly",
                                   strcmp(path, DC_POD_SOURCE_PATH) == 0 ? json_true() : NULL);
 
-    return dc_json_append(container, device ? "volumeDevices" : "volumeMounts", use) &&
-           dc_json_append(pod, "volumes",
-                          json_pack("{ss s{ss sb}}", "name", volume, "persistentVolumeClaim",
-                                    "claimName", claim, "readOnly", read_only));
+    dc_json_append(container, device ? "volumeDevices" : "volumeMounts", use);
+    dc_json_append(pod, "volumes",
+                   json_pack("{ss s{ss sb}}", "name", volume, "persistentVolumeClaim",
+                             "claimName", claim, "readOnly", read_only));
 }
 
 static const char *get_claim_uid(const struct dc_worker_spec *spec)
@@ -276,7 +269,7 @@ static const char *get_temporary_pvc_name(const struct dc_worker_spec *spec)
 }
 
 /* Adds the volume with index `i` to a worker that populates several PVCs. */
-static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_worker_spec *spec,
+static void add_shared_volume(json_t *pod, json_t *container, const struct dc_worker_spec *spec,
                               const json_t *temporary_pvc, size_t i)
 {
     const char *uid = dc_json_text_or_empty(temporary_pvc, "metadata.uid");
@@ -284,27 +277,23 @@ static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_wo
 
     (void)snprintf(name, sizeof name, "decant-volume-%zu", i);
     (void)snprintf(path, sizeof path, "%s/%s", spec->block ? BLOCKS_PATH : VOLUMES_PATH, uid);
-    return add_claim(pod, container, name,
-                     dc_json_text_or_empty(temporary_pvc, "metadata.name"),
-                     spec->block ? path : NULL, path, false);
+    add_claim(pod, container, name, dc_json_text_or_empty(temporary_pvc, "metadata.name"),
+              spec->block ? path : NULL, path, false);
 }
 
-static bool add_shared_volumes(json_t *pod, json_t *container,
+static void add_shared_volumes(json_t *pod, json_t *container,
                                const struct dc_worker_spec *spec)
 {
     const json_t *temporary_pvc;
     size_t i;
 
-    if (!add_shared_volume(pod, container, spec, spec->temporary_pvc, 0))
-        return false;
+    add_shared_volume(pod, container, spec, spec->temporary_pvc, 0);
     json_array_foreach (spec->additional_pvcs, i, temporary_pvc)
-        if (!add_shared_volume(pod, container, spec, temporary_pvc, i + 1))
-            return false;
-    return true;
+        add_shared_volume(pod, container, spec, temporary_pvc, i + 1);
 }
 
 /* Adds the target volume if this pod writes it, and the source volume if this pod reads it. */
-static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+static void add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
     bool reads = spec->source_pv && (spec->serves_source || !spec->two_pods);
     const char *device = reads && is_block(spec->source_pv) ? DC_POD_SOURCE_BLOCK : NULL;
@@ -314,67 +303,60 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
     if (!claim)
         claim = spec->serves_volume_export ? get_temporary_pvc_name(spec)
                                            : dc_copy_source_name(get_claim_uid(spec), source);
-    if (spec->additional_pvcs)
-        return add_shared_volumes(pod, container, spec);
-    if (!spec->serves_source &&
-        !add_claim(pod, container, "decant-volume", get_temporary_pvc_name(spec),
-                   spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
-        return false;
+    if (spec->additional_pvcs) {
+        add_shared_volumes(pod, container, spec);
+        return;
+    }
+    if (!spec->serves_source)
+        add_claim(pod, container, "decant-volume", get_temporary_pvc_name(spec),
+                  spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false);
     if (!reads)
-        return true;
-    return dc_json_append(container, "args",
-                          json_sprintf("--%s=%s",
-                                       spec->serves_source ? "volume" : "source-volume",
-                                       device ? device : DC_POD_SOURCE_PATH)) &&
-           add_claim(pod, container, DC_WORKER_SOURCE_VOLUME, claim, device, DC_POD_SOURCE_PATH,
-                     !device && !has_writable_source(spec));
+        return;
+    dc_json_append(container, "args",
+                   json_sprintf("--%s=%s", spec->serves_source ? "volume" : "source-volume",
+                                device ? device : DC_POD_SOURCE_PATH));
+    add_claim(pod, container, DC_WORKER_SOURCE_VOLUME, claim, device, DC_POD_SOURCE_PATH,
+              !device && !has_writable_source(spec));
 }
 
-static bool add_tls(json_t *pod, json_t *container, const char *secret)
+static void add_tls(json_t *pod, json_t *container, const char *secret)
 {
     /* The files of a Secret volume belong to root and to the fsGroup. */
     bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
                        dc_json_int(pod, "securityContext.runAsUser") == 0;
 
-    return dc_json_append(container, "volumeMounts",
-                          json_pack("{ss ss sb}", "name", "decant-tls", "mountPath",
-                                    DC_POD_TLS_DIR, "readOnly", 1)) &&
-           dc_json_append(pod, "volumes",
-                          json_pack("{ss s{ss si}}", "name", "decant-tls", "secret",
-                                    "secretName", secret, "defaultMode",
-                                    is_readable ? 0400 : 0444));
+    dc_json_append(container, "volumeMounts",
+                   json_pack("{ss ss sb}", "name", "decant-tls", "mountPath", DC_POD_TLS_DIR,
+                             "readOnly", 1));
+    dc_json_append(pod, "volumes",
+                   json_pack("{ss s{ss si}}", "name", "decant-tls", "secret", "secretName",
+                             secret, "defaultMode", is_readable ? 0400 : 0444));
 }
 
-static bool add_shared_args(json_t *container, const char *volumes_option)
+static void add_shared_args(json_t *container, const char *volumes_option)
 {
-    return dc_json_append(container, "args", json_string("--worker")) &&
-           dc_json_append(container, "args", json_string(volumes_option)) &&
-           dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
+    dc_json_append(container, "args", json_string("--worker"));
+    dc_json_append(container, "args", json_string(volumes_option));
+    dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
 }
 
-static bool add_args(json_t *container, const struct dc_worker_spec *spec)
+static void add_args(json_t *container, const struct dc_worker_spec *spec)
 {
     const char *id = spec->serves_volume_export
                          ? get_temporary_pvc_name(spec)
                          : dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid");
     const char *volume = spec->block ? "--volume=" BLOCK_PATH : "--volume=" VOLUME_PATH;
 
-    if (spec->additional_pvcs)
-        return add_shared_args(container, spec->block ? "--volumes=" BLOCKS_PATH
-                                                      : "--volumes=" VOLUMES_PATH);
-    return dc_json_append(container, "args", json_string("--worker")) &&
-           ((spec->serves_volume_export && !spec->source_pv) ||
-            dc_json_append(container, "args",
-                           json_string(spec->serves_source ? "--lend" : volume))) &&
-           dc_json_append(container, "args", json_sprintf("--fill=%s", id)) &&
-           dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
-}
-
-static bool copy_label(json_t *to, const json_t *temporary_pvc, const char *key)
-{
-    const char *value = dc_json_label(temporary_pvc, key);
-
-    return !value || dc_json_put(to, key, json_string(value));
+    if (spec->additional_pvcs) {
+        add_shared_args(container,
+                        spec->block ? "--volumes=" BLOCKS_PATH : "--volumes=" VOLUMES_PATH);
+        return;
+    }
+    dc_json_append(container, "args", json_string("--worker"));
+    if (!spec->serves_volume_export || spec->source_pv)
+        dc_json_append(container, "args", json_string(spec->serves_source ? "--lend" : volume));
+    dc_json_append(container, "args", json_sprintf("--fill=%s", id));
+    dc_json_append(container, "args", json_string("--tls-dir=" DC_POD_TLS_DIR));
 }
 
 /*
@@ -384,9 +366,7 @@ static bool copy_label(json_t *to, const json_t *temporary_pvc, const char *key)
  */
 static json_t *make_owners(const json_t *temporary_pvc)
 {
-    return json_pack("[{ss ss ss ss sb}]", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-                     "name", dc_json_text_or_empty(temporary_pvc, "metadata.name"), "uid",
-                     dc_json_text_or_empty(temporary_pvc, "metadata.uid"), "controller", 1);
+    return json_pack("[o]", dc_owner_ref(DC_KUBE_PVC, temporary_pvc, false));
 }
 
 /*
@@ -395,19 +375,14 @@ static json_t *make_owners(const json_t *temporary_pvc)
  */
 static json_t *make_all_owners(const struct dc_worker_spec *spec)
 {
-    dc_autojson json_t *owners = make_owners(spec->temporary_pvc);
+    json_t *owners = make_owners(spec->temporary_pvc);
     const json_t *temporary_pvc;
     size_t i;
 
-    json_array_foreach (spec->additional_pvcs, i, temporary_pvc) {
-        dc_autojson json_t *more = make_owners(temporary_pvc);
-
-        /* Only one owner can be the controller. */
-        (void)json_object_del(json_array_get(more, 0), "controller");
-        if (!more || json_array_extend(owners, more) != 0)
-            return NULL;
-    }
-    return dc_steal(owners);
+    /* Only one owner can be the controller. */
+    json_array_foreach (spec->additional_pvcs, i, temporary_pvc)
+        json_array_append_new(owners, dc_plain_owner_ref(DC_KUBE_PVC, temporary_pvc));
+    return owners;
 }
 
 /* Annotates a shared worker with the space-separated UIDs of the PVCs that it populates. */
@@ -429,41 +404,39 @@ static bool annotate_shared_pvcs(json_t *annotations, const struct dc_worker_spe
     return used < sizeof all && dc_json_put(annotations, DC_ANNOTATION_FOR, json_string(all));
 }
 
-static bool add_labels(json_t *labels, const struct dc_worker_spec *spec)
+static void add_labels(json_t *labels, const struct dc_worker_spec *spec)
 {
-    return copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NS) &&
-           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NAME) &&
-           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_UID) &&
-           copy_label(labels, spec->temporary_pvc, DC_LABEL_EXPORT_UID) &&
-           dc_json_put(
-               labels, DC_LABEL_TEMPORARY_PVC_UID,
-               json_string(dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid"))) &&
-           dc_json_put(labels, DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation));
+    const json_t *from = dc_json_at(spec->temporary_pvc, "metadata.labels");
+
+    dc_copy_member(labels, from, DC_LABEL_CLAIM_NS);
+    dc_copy_member(labels, from, DC_LABEL_CLAIM_NAME);
+    dc_copy_member(labels, from, DC_LABEL_CLAIM_UID);
+    dc_copy_member(labels, from, DC_LABEL_EXPORT_UID);
+    dc_json_put(labels, DC_LABEL_TEMPORARY_PVC_UID, json_string(dc_uid(spec->temporary_pvc)));
+    dc_json_put(labels, DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation));
 }
 
-/* Builds the metadata that all worker pods have. */
+/* Builds the metadata that all worker pods have, or returns NULL if the template's is bad. */
 static json_t *make_common_metadata(const json_t *template, const char *ns, const char *name)
 {
     const json_t *from = dc_json_at(template, "template.metadata");
-    dc_autojson json_t *meta = json_pack("{ss ss}", "name", name, "namespace", ns);
+    dc_autojson json_t *meta =
+        json_pack("{ss ss s{} s{}}", "name", name, "namespace", ns, "labels", "annotations");
     char hash[DC_WORKER_HASH_SIZE];
 
     dc_worker_hash_template(template, hash);
-    for (size_t i = 0; i < 2; i++) {
-        const char *key = i ? "annotations" : "labels";
-        const json_t *theirs = json_object_get(from, key);
-
-        if (!dc_json_put(meta, key, theirs ? json_deep_copy(theirs) : json_object()))
-            return NULL;
-    }
+    dc_copy_member(meta, from, "labels");
+    dc_copy_member(meta, from, "annotations");
     json_t *labels = json_object_get(meta, "labels");
-    if (!set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE)) ||
-        !dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) ||
-        !dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) ||
-        !dc_json_put(json_object_get(meta, "annotations"), DC_ANNOTATION_TEMPLATE,
-                     json_string(hash)) ||
-        !dc_opt_out_of_meshes(meta))
+    json_t *annotations = json_object_get(meta, "annotations");
+
+    if (!json_is_object(labels) || !json_is_object(annotations))
         return NULL;
+    set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE));
+    dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER));
+    dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true"));
+    dc_json_put(annotations, DC_ANNOTATION_TEMPLATE, json_string(hash));
+    dc_opt_out_of_meshes(meta);
     return dc_steal(meta);
 }
 
@@ -472,9 +445,8 @@ static json_t *instantiate_template(const json_t *template, const char *ns, cons
                                     struct dc_err *err)
 {
     dc_autojson json_t *pod = json_deep_copy(dc_json_at(template, "template.spec"));
-    json_t *made = NULL;
 
-    if (!dc_find_worker_container(pod)) {
+    if (!json_is_object(dc_find_worker_container(pod))) {
         (void)dc_fail(
             err, DC_BAD_INPUT, 0,
             "PodTemplate " DC_WORKER_TEMPLATE
@@ -482,49 +454,57 @@ static json_t *instantiate_template(const json_t *template, const char *ns, cons
         return NULL;
     }
     /* With OnFailure, the kubelet restarts a killed container in the same pod. */
-    if (dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
-        dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
-        set_default(pod, "enableServiceLinks", json_false()))
-        made = json_pack("{ss ss so sO}", "apiVersion", "v1", "kind", "Pod", "metadata",
-                         make_common_metadata(template, ns, name), "spec", pod);
+    dc_json_put(pod, "restartPolicy", json_string("OnFailure"));
+    dc_json_put(pod, "automountServiceAccountToken", json_false());
+    set_default(pod, "enableServiceLinks", json_false());
+    json_t *made = json_pack("{ss ss so sO}", "apiVersion", "v1", "kind", "Pod", "metadata",
+                             make_common_metadata(template, ns, name), "spec", pod);
     if (!made)
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+        (void)dc_fail(err, DC_BAD_INPUT, 0,
+                      "the labels or annotations of PodTemplate " DC_WORKER_TEMPLATE
+                      " are not a map");
     return made;
 }
 
-static bool add_metadata(json_t *meta, const struct dc_worker_spec *spec)
+static void add_metadata(json_t *meta, const struct dc_worker_spec *spec)
 {
-    const char *claim = dc_json_annotation(spec->temporary_pvc, DC_ANNOTATION_CLAIM);
-    json_t *annotations = json_object_get(meta, "annotations");
-
-    return dc_json_put(meta, "ownerReferences", make_all_owners(spec)) &&
-           add_labels(json_object_get(meta, "labels"), spec) &&
-           dc_json_put(annotations, DC_ANNOTATION_CLAIM, json_string(claim ? claim : "")) &&
-           annotate_shared_pvcs(annotations, spec);
+    dc_json_put(meta, "ownerReferences", make_all_owners(spec));
+    add_labels(json_object_get(meta, "labels"), spec);
+    dc_json_put(
+        json_object_get(meta, "annotations"), DC_ANNOTATION_CLAIM,
+        json_string(dc_json_annotation_or_empty(spec->temporary_pvc, DC_ANNOTATION_CLAIM)));
 }
 
-static bool add_upload_hostname(json_t *pod, const struct dc_worker_spec *spec)
+static void add_upload_hostname(json_t *pod, const struct dc_worker_spec *spec)
 {
     char host[DC_UPLOAD_HOST_SIZE];
 
-    return !get_upload_host(spec->temporary_pvc, host) ||
-           (dc_json_put(pod, "hostname", json_string(host)) &&
-            dc_json_put(pod, "subdomain", json_string(DC_WORKER_SERVICE)));
+    if (!get_upload_host(spec->temporary_pvc, host))
+        return;
+    dc_json_put(pod, "hostname", json_string(host));
+    dc_json_put(pod, "subdomain", json_string(DC_WORKER_SERVICE));
 }
 
-static bool add_spec(json_t *pod, const struct dc_worker_spec *spec)
+static int add_spec(json_t *pod, const struct dc_worker_spec *spec, struct dc_err *err)
 {
     json_t *container = dc_find_worker_container(pod);
     bool root = runs_as_root(spec, pod);
     char secret[DC_WORKER_SECRET_SIZE];
 
     dc_worker_secret_name(dc_uid(spec->temporary_pvc), spec->generation, secret);
-    return secure_pod(pod, root) &&
-           (!spec->serves_source || !has_writable_source(spec) || drop_fs_group(pod)) &&
-           secure_container(container, spec, root) && add_args(container, spec) &&
-           add_upload_hostname(pod, spec) && add_volumes(pod, container, spec) &&
-           (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&
-           add_tls(pod, container, secret);
+    secure_pod(pod, root);
+    if (spec->serves_source && has_writable_source(spec))
+        drop_fs_group(pod);
+    secure_container(container, spec, root);
+    add_args(container, spec);
+    add_upload_hostname(pod, spec);
+    add_volumes(pod, container, spec);
+    if (spec->image[0] && !dc_worker_add_image(pod, container, spec))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the image's name is not valid UTF-8, or the nodeSelector of "
+                       "PodTemplate " DC_WORKER_TEMPLATE " is not a map");
+    add_tls(pod, container, secret);
+    return 0;
 }
 
 int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
@@ -538,9 +518,11 @@ int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct d
 
     if (!pod)
         return -1;
-    if (!add_metadata(json_object_get(pod, "metadata"), spec) ||
-        !add_spec(json_object_get(pod, "spec"), spec))
-        return dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+    add_metadata(json_object_get(pod, "metadata"), spec);
+    if (!annotate_shared_pvcs(dc_json_at(pod, "metadata.annotations"), spec))
+        return dc_fail(err, DC_INTERNAL, 0, "too many PVCs share worker pod %s", name);
+    if (add_spec(json_object_get(pod, "spec"), spec, err) != 0)
+        return -1;
     *ret = dc_steal(pod);
     return 0;
 }
@@ -551,19 +533,18 @@ int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct d
  * A probe pod is a worker whose directory of volumes is empty, so it rejects every fill. Unlike
  * an emptyDir, an empty downwardAPI volume does not block kubectl drain.
  */
-static bool add_probe_spec(json_t *pod, const char *secret)
+static void add_probe_spec(json_t *pod, const char *secret)
 {
     json_t *container = dc_find_worker_container(pod);
 
-    return secure_pod(pod, false) &&
-           secure_container(container, &(struct dc_worker_spec){0}, false) &&
-           add_shared_args(container, "--volumes=" VOLUMES_PATH) &&
-           dc_json_append(
-               container, "volumeMounts",
-               json_pack("{ss ss}", "name", "decant-empty", "mountPath", VOLUMES_PATH)) &&
-           dc_json_append(pod, "volumes",
-                          json_pack("{ss s{}}", "name", "decant-empty", "downwardAPI")) &&
-           add_tls(pod, container, secret);
+    secure_pod(pod, false);
+    secure_container(container, &(struct dc_worker_spec){0}, false);
+    add_shared_args(container, "--volumes=" VOLUMES_PATH);
+    dc_json_append(container, "volumeMounts",
+                   json_pack("{ss ss}", "name", "decant-empty", "mountPath", VOLUMES_PATH));
+    dc_json_append(pod, "volumes",
+                   json_pack("{ss s{}}", "name", "decant-empty", "downwardAPI"));
+    add_tls(pod, container, secret);
 }
 
 int dc_worker_make_probe_pod(const struct dc_probe_pod_spec *spec, json_t **ret,
@@ -575,12 +556,12 @@ int dc_worker_make_probe_pod(const struct dc_probe_pod_spec *spec, json_t **ret,
 
     if (!pod)
         return -1;
-    if (!dc_json_put(labels, DC_LABEL_CLAIM_NS, json_string(spec->source_ns)) ||
-        !dc_json_put(labels, DC_LABEL_TEMPORARY_PVC_UID, json_string(spec->name)) ||
-        (spec->owner && !dc_json_append(json_object_get(pod, "metadata"), "ownerReferences",
-                                        dc_owner_ref(DC_KUBE_NAMESPACE, spec->owner, false))) ||
-        !add_probe_spec(json_object_get(pod, "spec"), spec->name))
-        return dc_fail(err, DC_NO_MEMORY, 0, "probe pod");
+    dc_json_put(labels, DC_LABEL_CLAIM_NS, json_string(spec->source_ns));
+    dc_json_put(labels, DC_LABEL_TEMPORARY_PVC_UID, json_string(spec->name));
+    if (spec->owner)
+        dc_json_append(json_object_get(pod, "metadata"), "ownerReferences",
+                       dc_owner_ref(DC_KUBE_NAMESPACE, spec->owner, false));
+    add_probe_spec(json_object_get(pod, "spec"), spec->name);
     *ret = dc_steal(pod);
     return 0;
 }
@@ -619,7 +600,9 @@ static int make_secret(const struct secret_spec *spec, const struct dc_rotation 
 
     if (!bundle || !made) {
         json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot build the Secret of a worker pod: it has no name, or the CA "
+                       "certificates in Secret " DC_CA_SECRET " are too large or not text");
     }
     *ret = made;
     return 0;

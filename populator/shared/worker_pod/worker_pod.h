@@ -49,7 +49,7 @@ const json_t *dc_worker_template(struct dc_view *view);
 /*
  * Returns the PodTemplate merged with the CDIConfig's node placement, resources and pull
  * Secrets, and with the PVC's priority class. The view owns the result, and must watch
- * CDIConfigs. Returns NULL if there is no template, or if out of memory.
+ * CDIConfigs. Returns NULL if there is no template, or if the settings do not fit it.
  */
 const json_t *dc_worker_template_for(struct dc_view *view, const json_t *claim);
 /*
@@ -100,12 +100,12 @@ struct dc_worker_spec {
 };
 /* Builds the worker's Pod object. Fails with DC_BAD_INPUT if the template has no container. */
 int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
+/* Asks the scheduler to prefer nodes other than the values of the object `failed_nodes`. */
+void dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes);
 /*
- * Asks the scheduler to prefer nodes other than the values of the object `failed_nodes`.
- * Returns false if out of memory.
+ * Restricts the pod to nodes that can mount its volumes. Returns false if its affinity or a
+ * node's taint is malformed.
  */
-bool dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes);
-/* Restricts the pod to nodes that can mount its volumes. Returns false if out of memory. */
 bool dc_worker_place(const struct dc_view *view, json_t *pod);
 /* Places the pod, and queues its creation. Takes ownership of `pod`. */
 void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out);
@@ -117,10 +117,7 @@ void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome
 int dc_worker_make_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
                           uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err);
 
-/*
- * dc_worker_hash_template() writes a hash of the PodTemplate as 16 hex digits, or "" if out of
- * memory.
- */
+/* dc_worker_hash_template() writes a hash of the PodTemplate as 16 hex digits, or "". */
 #define DC_WORKER_HASH_SIZE 17
 void dc_worker_hash_template(const json_t *template, char ret[DC_WORKER_HASH_SIZE]);
 
@@ -162,7 +159,10 @@ bool dc_worker_create_pod_secret(struct dc_view *view, const struct dc_pod_secre
  * PodTemplate allows it.
  */
 bool dc_worker_mounts_images(struct dc_view *view, const json_t *template);
-/* Adds `spec->image`, which must be set, to the pod. Returns false if out of memory. */
+/*
+ * Adds `spec->image`, which must be set, to the pod. Returns false if that is not valid UTF-8,
+ * or if the pod's nodeSelector is not an object.
+ */
 bool dc_worker_add_image(json_t *pod, json_t *container, const struct dc_worker_spec *spec);
 
 /* --- The state of a worker pod --- */

@@ -25,7 +25,7 @@ const char *dc_worker_priority_class(const json_t *claim)
 
 /*
  * Merges one field into `to`. Arrays are appended, and object members replace those of the same
- * name. Returns false if out of memory.
+ * name. Returns false if the two fields differ in type.
  */
 static bool merge_member(json_t *to, const json_t *from, const char *key)
 {
@@ -58,19 +58,16 @@ static bool merge_resources(json_t *container, const json_t *wanted)
     dc_autojson json_t *merged = json_pack("{s{} s{}}", sides[0], sides[1]);
     const char *name;
 
-    if (!merged)
-        return false;
     for (size_t i = 0; i < DC_LEN(sides); i++) {
         json_t *side = json_object_get(merged, sides[i]);
 
         json_object_foreach (json_object_get(resources, sides[i]), name, quantity)
             if (!json_object_get(json_object_get(wanted, sides[0]), name) &&
-                !json_object_get(json_object_get(wanted, sides[1]), name) &&
-                json_object_set(side, name, quantity) != 0)
-                return false;
+                !json_object_get(json_object_get(wanted, sides[1]), name))
+                json_object_set(side, name, quantity);
         json_object_foreach (json_object_get(wanted, sides[i]), name, quantity)
-            if (!is_zero(quantity) && json_object_set(side, name, quantity) != 0)
-                return false;
+            if (!is_zero(quantity))
+                json_object_set(side, name, quantity);
     }
     return dc_json_put(container, "resources", dc_steal(merged));
 }
@@ -100,7 +97,7 @@ const json_t *dc_worker_template_for(struct dc_view *view, const json_t *claim)
                       !json_object_get(status, "imagePullSecrets")))
         return template;
     dc_autojson json_t *merged = json_deep_copy(template);
-    if (!merged || !merge_settings(dc_json_at(merged, "template.spec"), status, priority_class))
+    if (!merge_settings(dc_json_at(merged, "template.spec"), status, priority_class))
         return NULL;
     return dc_view_hold(view, dc_steal(merged));
 }
