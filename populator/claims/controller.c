@@ -192,8 +192,6 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     TAILQ_INIT(&c->handover_queries.in_order);
     c->handover_queries.batch_timer.fire = dc_send_handover_queries;
     c->observer.unused_spares = rt->unused_spares = json_object();
-    if (!c->observer.proxy_errors || !rt->unused_spares)
-        return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
         dc_agents_new(rt->loop, &tls, &c->agents, err) != 0 ||
         dc_connection_watches_start(c->agents, rt, err) != 0)

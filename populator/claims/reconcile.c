@@ -299,10 +299,9 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
         dc_import_record_probe(c, e);
     /* No periodic resync is needed, because the plan sets its own timers. */
     out->finished = true;
-    if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0) {
-        complete_observation(&run, &s);
-        plan_claim(&run, &s);
-    }
+    dc_observe_claim(&c->observer, view, e, &s);
+    complete_observation(&run, &s);
+    plan_claim(&run, &s);
     if (e->fill.state == DC_FILL_RUNNING && e->fill.renew_ms > view->now_ms)
         dc_wake_in(out, e->fill.renew_ms - view->now_ms);
     dc_end_reconcile(&run);

@@ -101,7 +101,7 @@ static void record_missing_secret(struct dc_action_run *run,
     s->of_credentials = !need;
     s->tries++;
     s->at_ms = run->view->now_ms;
-    (void)dc_text_set(&s->problem, err->msg);
+    dc_text_set(&s->problem, err->msg);
 }
 
 static void store_secrets(struct dc_action_run *run, const struct dc_credential_ref *needs,
@@ -191,7 +191,7 @@ static void handle_second_agent_end(struct dc_entry *e, const struct dc_err *err
     }
     f->second_agent_failures++;
     f->second_agent_failed_ms = now_ms;
-    (void)dc_text_set(&f->second_agent_error, err->msg);
+    dc_text_set(&f->second_agent_error, err->msg);
 }
 
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer)
@@ -344,7 +344,7 @@ void dc_run_probe(struct dc_action_run *run)
     const bool uses_pod = !run->action->node[0];
     if (!dc_probes_acquire_slot(probes, e) || (uses_pod && !dc_acquire_probe_pod(run, &pod)))
         return;
-    (void)dc_text_set(&e->probe.node, uses_pod ? pod.node : run->action->node);
+    dc_text_set(&e->probe.node, uses_pod ? pod.node : run->action->node);
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
     if ((!uses_pod && find_agent_to_call(run, &pod, &err) != 0) ||
@@ -490,8 +490,7 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     if (is_for_worker(run))
         req.checkpoint = get_checkpoint(run);
 
-    if (!dc_fill_stream_join(run->claims, run->entry, &pod))
-        return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
+    dc_fill_stream_join(run->claims, run->entry, &pod);
     /* Reset the status sequence number, because this may be a different agent. */
     run->entry->fill.change = 0;
     run->entry->fill.starting = true;
@@ -690,8 +689,8 @@ void dc_run_cancel_fill(struct dc_action_run *run)
 
     dc_fill_begin(e, run->s->observed.temporary_pvc.uid, run->action->generation);
     if (run->action->kind == DC_ACT_END_SECOND_AGENT) {
-        (void)dc_text_set(&e->last.second_agent_node, run->s->observed.second_agent.node);
-        (void)dc_text_set(&e->last.release_bundle, run->s->bundle);
+        dc_text_set(&e->last.second_agent_node, run->s->observed.second_agent.node);
+        dc_text_set(&e->last.release_bundle, run->s->bundle);
     }
     if (find_agent_to_call(run, &pod, &err) == 0)
         dc_call_cancel_job((struct dc_job_call){run->claims->agents, &pod, run->out},
@@ -704,10 +703,10 @@ void dc_release_fill_later(struct dc_action_run *run)
 {
     const struct dc_obs_temporary_pvc *temporary_pvc = &run->s->observed.temporary_pvc;
 
-    (void)dc_text_set(&run->entry->last.release_bundle, run->s->bundle);
+    dc_text_set(&run->entry->last.release_bundle, run->s->bundle);
     if (!dc_writer_is_pod(temporary_pvc->route.writer) &&
         (temporary_pvc->volume_name[0] || temporary_pvc->awaits_volume_name))
-        (void)dc_text_set(&run->entry->last.release_node, temporary_pvc->node);
+        dc_text_set(&run->entry->last.release_node, temporary_pvc->node);
 }
 
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e)

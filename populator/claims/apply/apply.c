@@ -53,7 +53,7 @@ static void record_action_failure(struct dc_action_run *run, const struct dc_err
         no_namespace ? "; an administrator has to create the volumes namespace again" : "",
         err->msg);
     last->refused = last->kind;
-    (void)dc_text_set(&last->refusal, text);
+    dc_text_set(&last->refusal, text);
     /* Wake the PVCs that are waiting for this cached volume. */
     if (strcmp(dc_text(run->entry->ns), run->view->config->volumes_ns) == 0)
         dc_wake_topic(run->claims->work, run->entry->uid);
@@ -185,7 +185,6 @@ static int make_fill_patch(const struct dc_action_run *run, json_t **ret, struct
     if (run->s->observed.writer.nothing_stored)
         dc_kube_patch_add(&empty, json_sprintf("%" PRId64, run->action->generation), "metadata",
                           "annotations", DC_ANNOTATION_EMPTY_BEFORE);
-    /* If this fails, the volume merely counts as written. */
     (void)json_array_extend(*ret, empty.ops);
     return 0;
 }
@@ -320,10 +319,9 @@ static void delete_temporary_pvc(struct dc_action_run *run)
 
     e->last.discards = a->discards;
     e->last.by_pod = a->needs_worker_pod;
-    (void)dc_text_set(&e->last.refused_by,
-                      was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
-                                  : "");
-    (void)dc_text_set(&e->last.rejected, a->rejects_node ? s->observed.temporary_pvc.node : "");
+    dc_text_set(&e->last.refused_by,
+                was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName") : "");
+    dc_text_set(&e->last.rejected, a->rejects_node ? s->observed.temporary_pvc.node : "");
     /*
      * The agent is normally told to forget the fill when our finalizer is removed, so do that
      * now if there is none.

@@ -207,7 +207,6 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         spec.used_spec =
             dc_view_hold(run->view, dc_backup_resolve(dc_observation_source_spec(s),
                                                       run->entry->probe.backup));
-        run->out->incomplete |= !spec.used_spec;
         if (!s->observed.class.is_static)
             spec.bytes = DC_MAX(a->bytes, dc_backup_volume_bytes(run->view, s->claim,
                                                                  run->entry->probe.backup));
@@ -266,7 +265,7 @@ static void add_snapshot_user(const struct dc_action_run *run, struct dc_entry *
         (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
         return;
     ++*n;
-    (void)dc_buf_adds(members, " "); /* The buffer remembers a failed allocation. */
+    (void)dc_buf_adds(members, " "); /* The buffer remembers a failure. */
     (void)dc_buf_adds(members, e->uid);
     dc_entry_set_snapshot(e, own->snapshot.name);
     e->snapshot.promised_ms = run->view->now_ms;
@@ -274,8 +273,8 @@ static void add_snapshot_user(const struct dc_action_run *run, struct dc_entry *
 }
 
 /*
- * Returns the space-separated UIDs of the PVCs that will share a new snapshot, or NULL if out
- * of memory. The caller frees the string.
+ * Returns the space-separated UIDs of the PVCs that will share a new snapshot, or NULL if they
+ * are too long. The caller frees the string.
  */
 static char *list_snapshot_users(const struct dc_action_run *run)
 {
@@ -300,8 +299,6 @@ void dc_run_share_snapshot(struct dc_action_run *run)
     struct dc_entry *e = run->entry;
     const bool is_of_cache = dc_is_cache_snapshot(e->snapshot.name);
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
-    struct dc_err *err = &run->out->failure;
-    json_t *object = NULL;
 
     if (s->snapshot && s->content) /* Both objects exist, so one of them must be terminating. */
         return;
@@ -329,9 +326,11 @@ void dc_run_share_snapshot(struct dc_action_run *run)
 
     if (!first || is_of_cache)
         dc_record_snapshot_request(e, s);
-    if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err)
-                 : dc_shared_snapshot_make(&spec, &object, err)) == 0)
-        dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
+    if (content)
+        dc_create(run->out, DC_KUBE_SNAPSHOTCONTENT,
+                  dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot)));
+    else
+        dc_create(run->out, DC_KUBE_SNAPSHOT, dc_shared_snapshot_make(&spec));
 }
 
 /* --- The PVC that a copy reads from --- */
@@ -360,10 +359,9 @@ void dc_run_create_copy_source(struct dc_action_run *run)
                                            .origin = has_keys ? s->origin : NULL,
                                            .has_unique_name =
                                                dc_class_names_storage_after_claim(class)};
-    json_t *claim = NULL;
 
-    if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
-        create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL, true);
+    create_claim(run, dc_copy_source_make(&spec),
+                 has_keys || proxy.has_unique_name ? &proxy : NULL, true);
 }
 
 /* Creates the duplicate PV if `volume` is NULL, and otherwise its PVC. */

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
 #include "shared/agent_client/error_json.h"
@@ -68,8 +69,8 @@ static void store_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fi
         dc_fill_error_read(error, &err);
     f->cause = dc_get_error_details(&err);
     (void)snprintf(f->reason, sizeof f->reason, "%s", reason);
-    (void)dc_text_set(&f->message, message);
-    (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
+    dc_text_set(&f->message, message);
+    dc_text_set(&f->refused_by, error ? error->refused_by : "");
     f->retryable = error && error->retryable;
     f->volume_missing = error && error->volume_missing;
     f->at_ms = dc_clock_ms();
@@ -95,21 +96,18 @@ static void store_upload_state(struct dc_fill_findings *f,
     f->use = parse_volume_use(u);
     f->upload_ready = u != NULL;
     f->upload_empty = u && u->offset == 0;
-    (void)dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
+    dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
 }
 
 static void store_success(struct dc_claims *c, struct dc_entry *e,
                           const Decant__V1alpha1__FillStatus *status)
 {
-    static const struct dc_err again = {.kind = DC_UNAVAILABLE, .msg = "out of memory"};
     struct dc_fill_findings *f = &e->fill;
 
-    if (!dc_text_set(&f->digest, status->digest) || !dc_text_set(&f->labels, status->labels) ||
-        !dc_text_set(&f->content_sum, status->content_sum) ||
-        !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
-        dc_fill_record_error(e, &again); /* This makes the plan ask the agent again. */
-        return;
-    }
+    dc_text_set(&f->digest, status->digest);
+    dc_text_set(&f->labels, status->labels);
+    dc_text_set(&f->content_sum, status->content_sum);
+    dc_text_set(&f->message, status->content ? status->content->left_out : "");
     if (f->state != DC_FILL_SUCCEEDED)
         dc_claims_metrics_fill(c->metrics, "OK");
     (void)snprintf(f->format, sizeof f->format, "%s", status->format);
@@ -140,7 +138,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->pulled_bytes = status->pulled_bytes;
     f->verified_bytes = status->verified_bytes;
     store_upload_state(f, status->upload);
-    (void)dc_text_set(&f->download_waits, status->download_waits);
+    dc_text_set(&f->download_waits, status->download_waits);
     f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */
     dc_fill_store_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
@@ -175,7 +173,7 @@ void dc_fill_record_error(struct dc_entry *e, const struct dc_err *err)
 
     f->at_ms = dc_clock_ms();
     reset_rate(f);
-    (void)dc_text_set(&f->message, err->msg);
+    dc_text_set(&f->message, err->msg);
     if (is_connection_error(err->kind)) {
         f->state = DC_FILL_UNKNOWN;
         f->contact_failures++;
@@ -202,8 +200,8 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
     f->at_ms = dc_clock_ms();
     reset_rate(f);
     (void)snprintf(f->reason, sizeof f->reason, "AgentRestarted");
-    (void)dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
-                                   "which resumes where it stopped");
+    dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
+                             "which resumes where it stopped");
     dc_wake_claim(c, e->uid);
 }
 
@@ -389,10 +387,8 @@ static bool is_stream_of_pod(const struct dc_fill_stream *s, const struct dc_age
 
 static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_agent_pod *pod)
 {
-    struct dc_fill_stream *s = calloc(1, sizeof *s);
+    struct dc_fill_stream *s = dc_xcalloc(1, sizeof *s);
 
-    if (!s)
-        return NULL;
     s->claims = c;
     s->port = pod->port;
     s->timer.fire = close_idle_stream;
@@ -417,7 +413,7 @@ static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
     s->first = e;
 }
 
-bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
+void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod)
 {
     struct dc_fill_stream *s = c->fill_streams;
@@ -425,16 +421,13 @@ bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
     while (s && !is_stream_of_pod(s, pod))
         s = s->next;
     if (s && e->fill.stream == s)
-        return true;
+        return;
     if (!s)
         s = stream_new(c, pod);
-    if (!s)
-        return false;
     dc_fill_stream_leave(e);
     if (!s->first) /* Cancel the idle timeout. */
         dc_loop_timer_disarm(get_loop(s), &s->timer);
     add_entry(s, e);
-    return true;
 }
 
 void dc_fill_stream_open(struct dc_entry *e)

@@ -12,11 +12,8 @@
 
 /* Makes `e->fill` track the fill with this temporary PVC and generation. */
 void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t generation);
-/*
- * Subscribes `e->fill` to the agent's status updates. Call it before StartFill. Returns false
- * if out of memory.
- */
-bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
+/* Subscribes `e->fill` to the agent's status updates. Call it before StartFill. */
+void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod);
 /*
  * Starts the gRPC call of the entry's stream, unless it is running. Call it after a reconcile.

@@ -3,7 +3,7 @@
  * claims/apply/record_content.h - passes the annotation that records a volume's source (the
  * content record) from the temporary PVC to the PV, and on to the user's PVC.
  *
- * The record is added to API requests that are sent anyway, and is left out if memory runs out.
+ * The record is added to API requests that are sent anyway, and is left out if it is not UTF-8.
  */
 #pragma once
 #include "claims/apply/apply.h"

@@ -7,12 +7,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/crypto/digest.h"
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "kube/patch.h"
@@ -31,14 +30,6 @@
 #include "shared/volumes/quantity.h"
 #include "shared/volumes/upgrade_exception.h"
 
-/* Copies the member `key`, if `from` has it. Returns false if out of memory. */
-static bool copy_member(json_t *to, const json_t *from, const char *key)
-{
-    const json_t *value = json_object_get(from, key);
-
-    return !value || dc_json_put(to, key, json_deep_copy(value));
-}
-
 static json_t *serialise_json(json_t *stolen)
 {
     dc_autojson json_t *j = stolen;
@@ -49,20 +40,17 @@ static json_t *serialise_json(json_t *stolen)
 
 static json_t *make_source_annotation(const struct dc_temporary_pvc_spec *spec)
 {
-    dc_autojson json_t *note = json_object();
     const json_t *s = spec->source;
+    dc_autojson json_t *note = json_pack(
+        "{ss ss ss sI ss}", "kind", dc_json_text_or_empty(s, "kind"), "name", dc_name(s), "uid",
+        dc_uid(s), "generation", (json_int_t)dc_json_int(s, "metadata.generation"), "validator",
+        spec->validator);
 
-    if (!dc_json_put(note, "kind", json_string(dc_json_text_or_empty(s, "kind"))) ||
-        !dc_json_put(note, "name", json_string(dc_json_text_or_empty(s, "metadata.name"))) ||
-        !dc_json_put(note, "uid", json_string(dc_json_text_or_empty(s, "metadata.uid"))) ||
-        !dc_json_put(note, "generation", json_integer(dc_json_int(s, "metadata.generation"))) ||
-        !dc_json_put(note, "validator", json_string(spec->validator)) ||
-        !copy_member(note, s, "spec"))
-        return NULL;
-    if (spec->used_spec && !dc_json_put(note, "spec", json_deep_copy(spec->used_spec)))
-        return NULL;
-    if (spec->labels && json_object_set(note, "labels", spec->labels) != 0)
-        return NULL;
+    dc_copy_member(note, s, "spec");
+    if (spec->used_spec)
+        dc_json_put(note, "spec", json_deep_copy(spec->used_spec));
+    if (spec->labels)
+        json_object_set(note, "labels", spec->labels);
     const struct dc_temporary_pvc_clone *c = spec->clone;
     const char *prefix =
         spec->route.writer == DC_WRITER_WORKER_WITH_READER ? DC_READER_VOLUME : "";
@@ -82,20 +70,15 @@ static json_t *make_source_annotation(const struct dc_temporary_pvc_spec *spec)
 static json_t *make_labels(const struct dc_temporary_pvc_spec *spec)
 {
     const json_t *claim = spec->claim;
-    dc_autojson json_t *l = json_object();
     char name[DC_LABEL_SIZE];
 
-    dc_label_value(dc_json_text_or_empty(claim, "metadata.name"), name);
-    if (!dc_json_put(l, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) ||
-        !dc_json_put(l, DC_LABEL_CLAIM_NS,
-                     json_string(dc_source_namespace(claim, spec->volumes_ns))) ||
-        !dc_json_put(l, DC_LABEL_CLAIM_NAME, json_string(name)) ||
-        !dc_json_put(l, DC_LABEL_CLAIM_UID,
-                     json_string(dc_json_text_or_empty(claim, "metadata.uid"))) ||
-        !dc_json_put(l, DC_LABEL_NO_BACKUP, json_string("true")))
-        return NULL;
-    if (spec->cached && !dc_json_put(l, DC_LABEL_CACHED_IN, json_string(spec->cached)))
-        return NULL;
+    dc_label_value(dc_name(claim), name);
+    dc_autojson json_t *l =
+        json_pack("{ss ss ss ss ss ss*}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_CLAIM_NS,
+                  dc_source_namespace(claim, spec->volumes_ns), DC_LABEL_CLAIM_NAME, name,
+                  DC_LABEL_CLAIM_UID, dc_uid(claim), DC_LABEL_NO_BACKUP, "true",
+                  DC_LABEL_CACHED_IN, spec->cached);
+
     if (spec->spare && !dc_json_put(l, DC_LABEL_SPARE,
                                     json_string(dc_json_str(spec->spare, "spec.claimRef.uid"))))
         return NULL;
@@ -103,57 +86,57 @@ static json_t *make_labels(const struct dc_temporary_pvc_spec *spec)
 }
 
 /* If the node is known, record the first fill at creation, which saves a write. */
-static bool annotate_node(json_t *annotations, const char *node, const char *from)
+static void annotate_node(json_t *annotations, const char *node, const char *from)
 {
     if (!node[0])
-        return true;
-    if (from && from[0] && !dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(from)))
-        return false;
-    return dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(node)) &&
-           dc_json_put(annotations, DC_ANNOTATION_NODE, json_string(node)) &&
-           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
+        return;
+    if (from && from[0])
+        dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(from));
+    dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(node));
+    dc_json_put(annotations, DC_ANNOTATION_NODE, json_string(node));
+    dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
 }
 
 /*
  * Even with Immediate binding, a node may be selected: to be near the source, or to avoid a
  * node that has failed.
  */
-static bool annotate_immediate(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
+static void annotate_immediate(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
 {
     const struct dc_temporary_pvc_clone *c = spec->clone;
 
     if (spec->node[0])
-        return true;
-    if (!c)
-        return !spec->suggested_node || dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE,
-                                                    json_string(spec->suggested_node));
-    if (c->node[0] &&
-        !dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(c->node)))
-        return false;
-    return c->strategy != DC_STRATEGY_CSI ||
-           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0"));
+        return;
+    if (!c && spec->suggested_node)
+        dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE,
+                    json_string(spec->suggested_node));
+    if (c && c->node[0])
+        dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(c->node));
+    if (c && c->strategy == DC_STRATEGY_CSI)
+        dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0"));
 }
 
-static bool annotate_supply(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
+static void annotate_supply(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
 {
     if (spec->route.supply == DC_SUPPLY_STATIC)
-        return dc_json_put(annotations, DC_ANNOTATION_STATIC,
-                           json_string(spec->reuses_volume ? "reused" : "true"));
-    if (spec->route.supply != DC_SUPPLY_PROVISIONED)
-        return dc_annotate_for_new_volume(annotations, NULL);
-    if (spec->may_bind_existing_volume)
-        return dc_annotate_for_new_volume(annotations, spec->provisioner);
-    return !spec->provisioner || dc_annotate_provisioner(annotations, spec->provisioner);
+        dc_json_put(annotations, DC_ANNOTATION_STATIC,
+                    json_string(spec->reuses_volume ? "reused" : "true"));
+    else if (spec->route.supply != DC_SUPPLY_PROVISIONED)
+        dc_annotate_for_new_volume(annotations, NULL);
+    else if (spec->may_bind_existing_volume)
+        dc_annotate_for_new_volume(annotations, spec->provisioner);
+    else if (spec->provisioner)
+        dc_annotate_provisioner(annotations, spec->provisioner);
 }
 
 /* Records the spare's PV, and copies its completion marker. */
 static bool annotate_spare(json_t *annotations, const json_t *volume)
 {
-    return !volume ||
-           (dc_json_put(annotations, DC_ANNOTATION_SPARE_VOLUME,
-                        json_string(dc_name(volume))) &&
-            dc_json_put(annotations, DC_ANNOTATION_POPULATED,
-                        json_string(dc_json_annotation(volume, DC_ANNOTATION_POPULATED))));
+    if (!volume)
+        return true;
+    dc_json_put(annotations, DC_ANNOTATION_SPARE_VOLUME, json_string(dc_name(volume)));
+    return dc_json_put(annotations, DC_ANNOTATION_POPULATED,
+                       json_string(dc_json_annotation(volume, DC_ANNOTATION_POPULATED)));
 }
 
 static bool annotate_clone(json_t *annotations, const struct dc_temporary_pvc_clone *clone)
@@ -171,53 +154,41 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
     const char *retry = dc_json_annotation(spec->claim, DC_ANNOTATION_RETRY);
     const char *backup_loss = dc_json_str(spec->used_spec, "notPreserved");
 
-    if (!dc_json_put(annotations, DC_ANNOTATION_CLAIM,
-                     json_sprintf("%s/%s",
-                                  dc_json_text_or_empty(spec->claim, "metadata.namespace"),
-                                  dc_json_text_or_empty(spec->claim, "metadata.name"))) ||
-        !dc_json_put(annotations, DC_ANNOTATION_SOURCE, make_source_annotation(spec)) ||
-        !dc_json_put(annotations, DC_ANNOTATION_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
-        !annotate_node(annotations, spec->node, spec->source_node) ||
-        !annotate_immediate(annotations, spec) || !annotate_clone(annotations, spec->clone) ||
-        !dc_route_write(annotations, spec->route, spec->source_node) ||
-        !annotate_supply(annotations, spec) || !annotate_spare(annotations, spec->spare))
+    dc_json_put(annotations, DC_ANNOTATION_CLAIM,
+                json_sprintf("%s/%s", dc_namespace(spec->claim), dc_name(spec->claim)));
+    if (!dc_json_put(annotations, DC_ANNOTATION_SOURCE, make_source_annotation(spec)) ||
+        !annotate_clone(annotations, spec->clone) || !annotate_spare(annotations, spec->spare))
         return NULL;
-    if (spec->clone && spec->clone->awaits_source &&
-        !dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0")))
-        return NULL;
-    if (spec->bundle &&
-        !dc_json_put(annotations, DC_ANNOTATION_BUNDLE, json_string(spec->bundle)))
-        return NULL;
-    if (backup_loss &&
-        !dc_json_put(annotations, DC_ANNOTATION_NOT_PRESERVED, json_string(backup_loss)))
-        return NULL;
-    if (dc_json_bool(spec->used_spec, "exactBackup") &&
-        !dc_json_put(annotations, DC_ANNOTATION_EXACT_BACKUP, json_string("true")))
-        return NULL;
-    if ((spec->growth.count > 0 ||
-         spec->growth.bytes >
-             dc_json_quantity(spec->claim, "spec.resources.requests.storage")) &&
-        !dc_json_put(annotations, DC_ANNOTATION_ENLARGED,
-                     json_sprintf("%u", spec->growth.count)))
-        return NULL;
-    if (retry && !dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry)))
-        return NULL;
+    dc_json_put(annotations, DC_ANNOTATION_ATTEMPT, json_sprintf("%u", spec->attempt));
+    annotate_node(annotations, spec->node, spec->source_node);
+    annotate_immediate(annotations, spec);
+    dc_route_write(annotations, spec->route, spec->source_node);
+    annotate_supply(annotations, spec);
+    if (spec->clone && spec->clone->awaits_source)
+        dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0"));
+    if (spec->bundle)
+        dc_json_put(annotations, DC_ANNOTATION_BUNDLE, json_string(spec->bundle));
+    if (backup_loss)
+        dc_json_put(annotations, DC_ANNOTATION_NOT_PRESERVED, json_string(backup_loss));
+    if (dc_json_bool(spec->used_spec, "exactBackup"))
+        dc_json_put(annotations, DC_ANNOTATION_EXACT_BACKUP, json_string("true"));
+    if (spec->growth.count > 0 ||
+        spec->growth.bytes > dc_json_quantity(spec->claim, "spec.resources.requests.storage"))
+        dc_json_put(annotations, DC_ANNOTATION_ENLARGED,
+                    json_sprintf("%u", spec->growth.count));
+    if (retry)
+        dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry));
     return dc_steal(annotations);
 }
 
 static json_t *make_metadata(const struct dc_temporary_pvc_spec *spec)
 {
-    dc_autojson json_t *meta = json_object();
     char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
-    dc_temporary_pvc_name(dc_json_text_or_empty(spec->claim, "metadata.uid"), name);
-    if (!dc_json_put(meta, "name", json_string(name)) ||
-        !dc_json_put(meta, "namespace", json_string(spec->volumes_ns)) ||
-        !dc_json_put(meta, "finalizers", json_pack("[s]", DC_TEMPORARY_PVC_FINALIZER)) ||
-        !dc_json_put(meta, "labels", make_labels(spec)) ||
-        !dc_json_put(meta, "annotations", make_annotations(spec)))
-        return NULL;
-    return dc_steal(meta);
+    dc_temporary_pvc_name(dc_uid(spec->claim), name);
+    return json_pack("{ss ss s[s] so so}", "name", name, "namespace", spec->volumes_ns,
+                     "finalizers", DC_TEMPORARY_PVC_FINALIZER, "labels", make_labels(spec),
+                     "annotations", make_annotations(spec));
 }
 
 /*
@@ -251,8 +222,7 @@ static json_t *make_spec(const struct dc_temporary_pvc_spec *spec)
     if (!dc_json_put(to, "accessModes", choose_access_modes(spec->claim, clone)))
         return NULL;
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        if (!copy_member(to, from, copied[i]))
-            return NULL;
+        dc_copy_member(to, from, copied[i]);
     if (json_object_update_new(to, json_pack("{ss* ss*}", "storageClassName", spec->class,
                                              "volumeName", spec->static_volume)) != 0)
         return NULL;
@@ -268,14 +238,12 @@ static json_t *make_spec(const struct dc_temporary_pvc_spec *spec)
 int dc_temporary_pvc_make(const struct dc_temporary_pvc_spec *spec, json_t **ret,
                           struct dc_err *err)
 {
-    dc_autojson json_t *p = json_object();
+    json_t *made = dc_assemble_object(DC_KUBE_PVC, make_metadata(spec), make_spec(spec));
 
-    if (!dc_json_put(p, "apiVersion", json_string("v1")) ||
-        !dc_json_put(p, "kind", json_string("PersistentVolumeClaim")) ||
-        !dc_json_put(p, "metadata", make_metadata(spec)) ||
-        !dc_json_put(p, "spec", make_spec(spec)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC");
-    *ret = dc_steal(p);
+    if (!made)
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "cannot build the temporary PVC: a value is missing or not valid UTF-8");
+    *ret = made;
     return 0;
 }
 
@@ -625,12 +593,12 @@ int dc_claim_clear_selected_node(const json_t *claim, const char *node, json_t *
 const char *dc_attachment_name(const char *temporary_pvc_uid, const char *node,
                                char ret[DC_ATTACHMENT_NAME_SIZE])
 {
-    dc_autofree char *of = dc_asprintf("%s/%s", temporary_pvc_uid, node);
+    dc_autofree char *of = dc_xasprintf("%s/%s", temporary_pvc_uid, node);
     char hex[DC_SHA256_HEX];
     struct dc_err ignored = {0};
 
     ret[0] = '\0';
-    if (of && dc_sha256_hex(of, strlen(of), hex, &ignored) == 0)
+    if (dc_sha256_hex(of, strlen(of), hex, &ignored) == 0)
         (void)snprintf(ret, DC_ATTACHMENT_NAME_SIZE, "decant-%s", hex);
     return ret;
 }
@@ -659,7 +627,10 @@ int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const 
 
     if (!made || !name[0]) {
         json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "VolumeAttachment of %s", pv);
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "cannot build the VolumeAttachment of %s: hashing failed, or the node's "
+                       "name is not valid UTF-8",
+                       pv);
     }
     *ret = made;
     return 0;

@@ -92,7 +92,7 @@ struct dc_temporary_pvc_spec {
 
 /*
  * Builds the temporary PVC. Like all builders below, it returns a new reference in `*ret`, or
- * fails with DC_NO_MEMORY.
+ * fails with DC_INTERNAL if a value is missing or not valid UTF-8.
  */
 int dc_temporary_pvc_make(const struct dc_temporary_pvc_spec *spec, json_t **ret,
                           struct dc_err *err);

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "plan/shared_worker.h"
 #include "runtime/sidecars.h"
@@ -49,24 +49,17 @@ static struct sharer *find_sharer(const struct dc_key_list *sharers, const char 
     return item ? dc_container_of(item, struct sharer, in_list) : NULL;
 }
 
-/*
- * Finds or creates the sharing state of a PVC. Returns NULL if out of memory; the PVC then gets
- * its own pod.
- */
+/* Finds or creates the sharing state of a PVC. */
 static struct sharer *get_sharer(struct dc_key_list *sharers, const char *uid)
 {
     struct sharer *x = find_sharer(sharers, uid);
 
     if (x)
         return x;
-    x = calloc(1, sizeof *x);
-    if (!x)
-        return NULL;
+    x = dc_xcalloc(1, sizeof *x);
     (void)snprintf(x->uid, sizeof x->uid, "%s", uid);
-    if (dc_key_list_add(sharers, &x->in_list, x->uid))
-        return x;
-    free(x);
-    return NULL;
+    dc_key_list_add(sharers, &x->in_list, x->uid);
+    return x;
 }
 
 static void stop_waiting(struct sharer *x)
@@ -126,7 +119,7 @@ static bool compute_sharing_key(struct sharer *x, const json_t *temporary_pvc)
     const char *ns = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_NS);
 
     if (!x->sharing_key && ns)
-        x->sharing_key = dc_asprintf(
+        x->sharing_key = dc_xasprintf(
             "%s %s %s", ns, dc_json_text_or_empty(temporary_pvc, "spec.storageClassName"),
             dc_json_text_or_empty(temporary_pvc, "spec.volumeMode"));
     return x->sharing_key;
@@ -238,7 +231,7 @@ json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
     dc_autojson json_t *others = json_array();
     uint64_t now_ms = dc_clock_ms();
 
-    if (!own || !own->since_ms || !others)
+    if (!own || !own->since_ms)
         return NULL;
     while (json_array_size(others) + 1 < DC_SHARED_WORKER_MAX &&
            (x = find_next_waiting_sharer(own, c->sharers.first)) != NULL) {

@@ -23,7 +23,7 @@ void dc_worker_share_observe_others(struct dc_claims *c, const struct dc_entry *
                                     enum dc_action_kind next, struct dc_observation *s);
 /*
  * Returns a new array of the other temporary PVCs that will share the pod of `e`. Returns NULL
- * if there are none, or if out of memory.
+ * if there are none.
  */
 json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e);
 /*

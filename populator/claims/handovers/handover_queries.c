@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/crypto/hash.h"
+#include "base/system/required_memory.h"
 #include "decant/log.h"
 
 #define QUESTIONS "handover questions"
@@ -67,14 +68,11 @@ static struct dc_handover_query *find_query(const struct dc_handover_queries *al
     return NULL;
 }
 
-/* Returns NULL if out of memory. */
 static struct dc_handover_query *add_query(struct dc_handover_queries *all, const char *key)
 {
     const size_t key_size = strlen(key) + 1;
-    struct dc_handover_query *query = calloc(1, sizeof *query + key_size);
+    struct dc_handover_query *query = dc_xcalloc(1, sizeof *query + key_size);
 
-    if (!query)
-        return NULL;
     memcpy(query->key, key, key_size);
     dc_map_add(&all->by_key, &query->link, dc_hash_text(key));
     TAILQ_INSERT_TAIL(&all->in_order, query, order);
@@ -97,21 +95,15 @@ static void remove_query(struct dc_handover_queries *all, struct dc_handover_que
     free(query);
 }
 
-/* If out of memory, marks the view as incomplete and returns an empty query. */
 static const struct dc_handover_query *get_or_add_query(struct dc_claims *c,
                                                         struct dc_view *view, const char *key)
 {
-    static const struct dc_handover_query empty;
     struct dc_handover_queries *all = &c->handover_queries;
     struct dc_handover_query *query = find_query(all, key);
 
     if (query)
         return query;
     query = add_query(all, key);
-    if (!query) {
-        view->incomplete = true;
-        return &empty;
-    }
     query->number = ++all->last_number;
     query->asked_ms = view->now_ms;
     if (!all->batch_timer.armed)
@@ -159,11 +151,7 @@ struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view 
 void dc_trust_handover_key(struct dc_claims *c, const char *key)
 {
     dc_forget_handover_key(c, key);
-    struct dc_handover_query *query = add_query(&c->handover_queries, key);
-
-    /* If out of memory, the agents are simply queried. */
-    if (query)
-        query->is_trusted = true;
+    add_query(&c->handover_queries, key)->is_trusted = true;
 }
 
 void dc_forget_handover_key(struct dc_claims *c, const char *key)
@@ -201,33 +189,27 @@ size_t dc_find_recording_agents(const struct dc_claims *c, struct dc_view *view,
 
 /* --- One agent --- */
 
-/* Returns false if out of memory. */
-static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
+static void store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
 {
     struct dc_handover_query *query = find_query(&c->handover_queries, h->key);
 
     dc_wake_topic(c->work, h->key);
     if (!query || query->is_trusted)
-        return true;
+        return;
     /*
      * If agents have recorded different PVCs for one key, it is unknown which PVC got the
      * volume.
      */
     const bool is_disputed =
         query->has_handover && strcmp(query->handover.claim_uid, h->claim_uid) != 0;
-    struct dc_handover copy = {.volume_uid = strdup(h->volume_uid),
-                               .claim_uid = strdup(is_disputed ? "" : h->claim_uid),
-                               .claim = strdup(h->claim),
-                               .digest = strdup(h->digest)};
+    struct dc_handover copy = {.volume_uid = dc_xstrdup(h->volume_uid),
+                               .claim_uid = dc_xstrdup(is_disputed ? "" : h->claim_uid),
+                               .claim = dc_xstrdup(h->claim),
+                               .digest = dc_xstrdup(h->digest)};
 
-    if (!copy.volume_uid || !copy.claim_uid || !copy.claim || !copy.digest) {
-        free_handover(&copy);
-        return false;
-    }
     free_handover(&query->handover);
     query->handover = copy;
     query->has_handover = true;
-    return true;
 }
 
 static void handle_query_response(struct dc_view *view, struct queried_agent *w)
@@ -235,11 +217,10 @@ static void handle_query_response(struct dc_view *view, struct queried_agent *w)
     const struct dc_agent_answer *answer = dc_agent_answer(view);
     const Decant__V1alpha1__FindHandoversResponse *reply =
         answer ? (const void *)answer->reply : NULL;
-    bool has_reply = reply != NULL;
 
     for (size_t i = 0; reply && i < reply->n_handovers; i++)
-        has_reply &= store_handover(view->context, reply->handovers[i]);
-    if (dc_apply_query_result(&w->progress, has_reply,
+        store_handover(view->context, reply->handovers[i]);
+    if (dc_apply_query_result(&w->progress, reply != NULL,
                               answer ? answer->err.kind : DC_CANCELLED))
         return;
     if (answer && w->progress.failures == 1)

@@ -43,8 +43,8 @@ static void publish_spare_verdict(struct dc_view *view, const json_t *spare,
     if (history != DC_HISTORY_UNUSED)
         dc_wake_in(out, is_pending ? POLL_MS : ABSENCE_POLL_MS);
     if (!is_pending || view->now_ms - asked_ms >= POLL_MS)
-        out->incomplete |= !dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare),
-                                        json_boolean(history == DC_HISTORY_UNUSED));
+        dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare),
+                    json_boolean(history == DC_HISTORY_UNUSED));
 }
 
 static void reconcile_spare(struct dc_view *view, const json_t *spare, void *state,

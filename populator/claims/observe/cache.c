@@ -293,7 +293,7 @@ static bool is_usable_in_namespace(const json_t *spare, const struct dc_observat
            dc_cache_label_is(spare, DC_LABEL_CLAIM_NS, s->observed.claim.ns);
 }
 
-/* Returns the PVs of the spares that match the PVC, or NULL if out of memory. */
+/* Returns the PVs of the spares that match the PVC. */
 static const json_t *list_spares(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *claims = dc_cache_list_pvcs(view, s->cache.key.source), *claim;

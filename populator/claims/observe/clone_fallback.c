@@ -146,7 +146,7 @@ bool dc_record_fallback(struct dc_entry *e, const struct dc_observation *s,
 
     if (a->next_class && strcmp(uid, dc_text(f->counted_uid)) != 0) {
         f->classes_tried++;
-        (void)dc_text_set(&f->counted_uid, uid);
+        dc_text_set(&f->counted_uid, uid);
     }
     if (a->refused <= f->refused)
         return false;

@@ -146,7 +146,7 @@ bool dc_clone_binding_is_ours(const json_t *binding)
     dc_autojson json_t *ours =
         json_pack("{ss s[s]}", "policyName", DC_CLONE_POLICY_NAME, "validationActions", "Deny");
 
-    return ours && is_unmodified(binding) && json_equal(json_object_get(binding, "spec"), ours);
+    return is_unmodified(binding) && json_equal(json_object_get(binding, "spec"), ours);
 }
 
 /* --- The DataVolume --- */

@@ -9,21 +9,16 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "shared/agent_client/remote_source.h"
 
 bool dc_text_set(char **text, const char *value)
 {
-    size_t len = strnlen(value, DC_TEXT_SIZE - 1);
-
     if (strncmp(dc_text(*text), value, DC_TEXT_SIZE - 1) == 0)
         return true;
     free(*text);
-    *text = len > 0 ? malloc(len + 1) : NULL;
-    if (!*text)
-        return len == 0;
-    memcpy(*text, value, len);
-    (*text)[len] = '\0';
+    *text = value[0] ? dc_xstrndup(value, DC_TEXT_SIZE - 1) : NULL;
     return true;
 }
 
@@ -40,7 +35,7 @@ void dc_probe_forget(struct dc_probe_findings *p)
     *p = (struct dc_probe_findings){0};
 }
 
-bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from)
+void dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from)
 {
     struct dc_probe_findings copy = *from;
 
@@ -48,18 +43,14 @@ bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings 
         NULL;
     json_incref(copy.labels);
     json_incref(copy.backup);
-    if (!dc_text_set(&copy.validator, dc_text(from->validator)) ||
-        !dc_text_set(&copy.message, dc_text(from->message)) ||
-        !dc_text_set(&copy.version, dc_text(from->version)) ||
-        !dc_text_set(&copy.node, dc_text(from->node)) ||
-        !dc_text_set(&copy.variant, dc_text(from->variant)) ||
-        !dc_text_set(&copy.digest, dc_text(from->digest))) {
-        dc_probe_forget(&copy);
-        return false;
-    }
+    dc_text_set(&copy.validator, dc_text(from->validator));
+    dc_text_set(&copy.message, dc_text(from->message));
+    dc_text_set(&copy.version, dc_text(from->version));
+    dc_text_set(&copy.node, dc_text(from->node));
+    dc_text_set(&copy.variant, dc_text(from->variant));
+    dc_text_set(&copy.digest, dc_text(from->digest));
     dc_probe_forget(to);
     *to = copy;
-    return true;
 }
 
 /*
@@ -120,15 +111,10 @@ unsigned dc_fill_count_repeats(const struct dc_fill_findings *f)
 
 void dc_fill_store_checkpoint(struct dc_fill_findings *f, const char *text)
 {
-    char *copy;
-
     if (!text[0] || (f->checkpoint && strcmp(f->checkpoint, text) == 0))
         return;
-    copy = strdup(text);
-    if (!copy)
-        return; /* The previous checkpoint is still valid. */
     free(f->checkpoint);
-    f->checkpoint = copy;
+    f->checkpoint = dc_xstrdup(text);
     f->unsaved = true;
 }
 
@@ -192,23 +178,20 @@ void dc_entry_done(struct dc_entry *e)
     free(e->fallback.counted_uid);
 }
 
-static bool set_text(char **s, const char *value)
+static void set_text(char **s, const char *value)
 {
     if (*s && strcmp(*s, value) == 0)
-        return true;
-    char *copy = strdup(value);
-    if (!copy)
-        return false;
+        return;
     free(*s);
-    *s = copy;
-    return true;
+    *s = dc_xstrdup(value);
 }
 
-bool dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
+void dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
                         const char *source)
 {
-    return set_text(&e->ns, ns) && set_text(&e->name, name) &&
-           set_text(&e->source_name, source);
+    set_text(&e->ns, ns);
+    set_text(&e->name, name);
+    set_text(&e->source_name, source);
 }
 
 void dc_entry_reset_if_source_changed(struct dc_entry *e, const json_t *source,

@@ -150,20 +150,15 @@ struct dc_entry {
 /* Frees the entry's members. Call dc_fill_stream_leave() first. */
 void dc_entry_done(struct dc_entry *e);
 
-/* Stores the names of the PVC and its source. Returns false if out of memory. */
-bool dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
+/* Stores the names of the PVC and its source. */
+void dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
                         const char *source);
 /* Discards the stored results if the source or the retry annotation has changed. */
 void dc_entry_reset_if_source_changed(struct dc_entry *e, const json_t *source,
                                       const char *retry);
-/*
- * Records that provisioning failed on `node`. If memory runs out, the node may be tried again.
- */
+/* Records that provisioning failed on `node`. */
 void dc_entry_reject_node(struct dc_entry *e, const char *node, uint64_t now_ms);
-/*
- * Records an attempt that kept failing on `node`. If memory runs out, the node may be tried
- * again.
- */
+/* Records an attempt that kept failing on `node`. */
 void dc_entry_record_replacement(struct dc_entry *e, const char *temporary_pvc_uid,
                                  const char *node);
 bool dc_entry_has_failed_on(const struct dc_entry *e, const char *node);

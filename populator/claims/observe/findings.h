@@ -21,10 +21,7 @@ struct dc_fill_stream;
  * thousands of PVCs.
  */
 #define DC_TEXT_SIZE 640
-/*
- * Replaces `*text` with a copy of `value`, truncated if necessary. If out of memory, sets it to
- * NULL and returns false.
- */
+/* Replaces `*text` with a copy of `value`, truncated if necessary. Returns true. */
 bool dc_text_set(char **text, const char *value);
 
 /* Returns `text`, or "" if it is NULL. */
@@ -159,8 +156,8 @@ struct dc_fallback_findings {
 
 /* Frees and resets the result of a probe. */
 void dc_probe_forget(struct dc_probe_findings *p);
-/* Copies the result of a probe. If out of memory, returns false and leaves `*to` unchanged. */
-bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from);
+/* Copies the result of a probe. */
+void dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from);
 void dc_secrets_forget(struct dc_secrets_findings *s);
 void dc_fill_forget(struct dc_fill_findings *f);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "runtime/names.h"
 
 /* A key is the group's 16 hex digits, followed by a node name of at most 253 bytes. */
@@ -58,15 +59,11 @@ static struct node_counter *increment_counter(struct dc_node_tally *tally, uint6
         count->n++;
         return count;
     }
-    count = malloc(sizeof *count + size);
-    if (!count)
-        return NULL;
+    count = dc_xmalloc(sizeof *count + size);
     count->n = 1;
     memcpy(count->key, key, size);
-    if (dc_key_list_add(&tally->counts, &count->in_list, count->key))
-        return count;
-    free(count);
-    return NULL;
+    dc_key_list_add(&tally->counts, &count->in_list, count->key);
+    return count;
 }
 
 static void remove_claim(struct dc_node_tally *tally, struct counted_claim *claim)
@@ -100,16 +97,13 @@ void dc_tally_put(struct dc_node_tally *tally, const char *uid, const char *node
     size_t size = strlen(node) + 1;
 
     dc_tally_remove(tally, uid);
-    struct counted_claim *claim =
-        strlen(uid) < DC_UID_SIZE ? calloc(1, sizeof *claim + size) : NULL;
-    if (!claim)
+    if (strlen(uid) >= DC_UID_SIZE)
         return;
+    struct counted_claim *claim = dc_xcalloc(1, sizeof *claim + size);
+
     (void)snprintf(claim->uid, sizeof claim->uid, "%s", uid);
     memcpy(claim->node, node, size);
-    if (!dc_key_list_add(&tally->claims, &claim->in_list, claim->uid)) {
-        free(claim);
-        return;
-    }
+    dc_key_list_add(&tally->claims, &claim->in_list, claim->uid);
     for (size_t i = 0; i < DC_TALLY_GROUPS; i++)
         claim->count[i] = groups->id[i] ? increment_counter(tally, groups->id[i], node) : NULL;
 }

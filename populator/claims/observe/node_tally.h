@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * observe/node_tally.h - counts the PVCs of each group on each node, without scanning all PVCs.
- *
- * The counts only guide placement, so a PVC is simply not counted if memory runs out.
  */
 #pragma once
 #include <stdint.h>

@@ -6,11 +6,10 @@
 #include "observe/observe.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text/buf.h"
+#include "base/system/required_memory.h"
 #include "base/text/json.h"
 #include "base/text/text_list.h"
 #include "kube/patch.h"
@@ -486,38 +485,30 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
 /*
  * Takes the PVC's namespace and name from the temporary PVC, for when the PVC itself is gone.
  */
-static bool read_names_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
+static void read_names_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
 {
     const char *claim = dc_json_annotation_or_empty(temporary_pvc, DC_ANNOTATION_CLAIM);
     const char *slash = strchr(claim, '/');
 
     if (e->ns || !slash)
-        return true;
-    dc_autofree char *ns = strndup(claim, (size_t)(slash - claim));
-    return ns && dc_entry_set_names(e, ns, slash + 1, "");
+        return;
+    dc_autofree char *ns = dc_xstrndup(claim, (size_t)(slash - claim));
+    dc_entry_set_names(e, ns, slash + 1, "");
 }
 
-static int store_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s,
-                       struct dc_err *err)
+static void store_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s)
 {
-    const char *source = dc_claim_source_name(s->claim);
-    bool ok;
-
     if (s->claim)
-        ok = dc_entry_set_names(e, dc_json_text_or_empty(s->claim, "metadata.namespace"),
-                                dc_json_text_or_empty(s->claim, "metadata.name"), source);
+        dc_entry_set_names(e, dc_namespace(s->claim), dc_name(s->claim),
+                           dc_claim_source_name(s->claim));
     else
-        ok = read_names_from_temporary_pvc(e, s->temporary_pvc);
+        read_names_from_temporary_pvc(e, s->temporary_pvc);
     s->source_ns =
         s->claim ? dc_source_namespace(s->claim, view->config->volumes_ns) : dc_text(e->ns);
-    if (ok)
-        s->source = dc_find_source(view, s->source_ns, s->claim);
+    s->source = dc_find_source(view, s->source_ns, s->claim);
     if (s->source)
         dc_entry_reset_if_source_changed(
             e, s->source, dc_json_annotation_or_empty(s->claim, DC_ANNOTATION_RETRY));
-    if (!ok)
-        return dc_fail(err, DC_NO_MEMORY, 0, "PVC %s", e->uid);
-    return 0;
 }
 
 /* Parses the JSON annotations of the temporary PVC. Malformed ones are treated as absent. */
@@ -691,8 +682,8 @@ static void format_driver_list(const struct dc_opt_list *list, char *ret, size_t
     }
 }
 
-int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct dc_entry *e,
-                     struct dc_observation *ret, struct dc_err *err)
+void dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct dc_entry *e,
+                      struct dc_observation *ret)
 {
     struct dc_observed *o = &ret->observed;
 
@@ -703,8 +694,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
                                    .observer = observer,
                                    .placement = dc_workload_placement(view)};
     find_objects(view, e, ret);
-    if (store_names(e, view, ret, err) != 0)
-        return -1;
+    store_names(e, view, ret);
     parse_json_annotations(view, ret);
     format_driver_list(&observer->agents->direct_drivers, ret->drivers, sizeof ret->drivers);
 
@@ -757,11 +747,10 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_slots(view, ret);
     if (o->temporary_pvc.uid[0])
         (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->temporary_pvc.uid);
-    return 0;
 }
 
-int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *after,
-                      struct dc_observation *ret, struct dc_err *err)
+void dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *after,
+                       struct dc_observation *ret)
 {
     const struct dc_node_requirements any = {.driver = "",
                                              .placement = dc_workload_placement(view),
@@ -774,8 +763,7 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
         .observed = {.now_ms = view->now_ms, .jitter = view->jitter, .temporary_pvc.uid = ""},
         .bundle = any.bundle};
     dc_entry_reset_if_source_changed(e, import, "");
-    if (!dc_entry_set_names(e, dc_namespace(import), dc_name(import), dc_name(import)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "Import %s", e->uid);
+    dc_entry_set_names(e, dc_namespace(import), dc_name(import), dc_name(import));
     ret->source = import;
     ret->source_ns = dc_namespace(import);
     if (import && dc_source_check("Import", json_object_get(import, "spec"), false, &why) != 0)
@@ -793,5 +781,4 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
         !ret->observed.agents.any_node[0] &&
         (avoids_agents || dc_count_all_agents(view, false) == 0) && dc_worker_template(view);
     observe_stored_results(view, e, ret);
-    return 0;
 }

@@ -202,10 +202,7 @@ static unsigned get_count(const json_t *numbers, const char *key)
     return (unsigned)json_integer_value(json_object_get(numbers, key));
 }
 
-/*
- * Returns a new object that maps each zone to its number of PVCs in the group, or NULL if out
- * of memory.
- */
+/* Returns a new object that maps each zone to its number of PVCs in the group. */
 static json_t *count_by_zone(struct dc_observer *observer, struct dc_view *view, uint64_t group)
 {
     json_t *counts = json_object();

@@ -29,14 +29,12 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
 
     (void)json_object_del(annotations, DC_ANNOTATION_PROVISIONER);
     (void)json_object_del(annotations, DC_ANNOTATION_BETA_PROVISIONER);
-    if (request->has_unique_name &&
-        !dc_json_put(annotations, ANNOTATION_UNIQUE_NAME, json_string("true")))
-        return false;
-    if (request->origin && !dc_json_put(dc_json_at(requester, "spec.dataSource"), "name",
-                                        json_string(dc_name(request->origin))))
-        return false;
-    return dc_annotate_for_new_volume(annotations, NULL) &&
-           dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(request->ns));
+    if (request->has_unique_name)
+        dc_json_put(annotations, ANNOTATION_UNIQUE_NAME, json_string("true"));
+    dc_annotate_for_new_volume(annotations, NULL);
+    return dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(request->ns)) &&
+           (!request->origin || dc_json_put(dc_json_at(requester, "spec.dataSource"), "name",
+                                            json_string(dc_name(request->origin))));
 }
 
 bool dc_is_proxy_pvc(const json_t *claim)
@@ -189,8 +187,7 @@ void dc_create_proxy_for(struct dc_view *view, const json_t *requester, const ch
         may_share_storage(view, class) ? "false" : NULL, DC_ANNOTATION_SKIP_RECOVERY,
         dc_json_annotation(requester, DC_ANNOTATION_SKIP_RECOVERY));
 
-    out->incomplete |=
-        !dc_annotate_for_new_volume(annotations, dc_json_str(class, "provisioner"));
+    dc_annotate_for_new_volume(annotations, dc_json_str(class, "provisioner"));
     json_t *body = json_pack("{s{so so s[s]} so}", "metadata", "labels", labels, "annotations",
                              annotations, "finalizers", DC_CLAIM_FINALIZER, "spec",
                              json_deep_copy(json_object_get(requester, "spec")));

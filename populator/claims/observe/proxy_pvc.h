@@ -25,7 +25,7 @@ struct dc_proxy_request {
 
 /*
  * Annotates a new temporary PVC so that its PV is provisioned through a proxy. Returns false if
- * out of memory.
+ * the request has no namespace, or has an origin while the PVC has no dataSource.
  */
 bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request);
 

@@ -32,7 +32,7 @@ void dc_observe_kept_route(struct dc_view *view, struct dc_entry *e,
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source, "spec.volumeName"));
 
     if (dc_clone_keeps_route(view, s->claim, volume))
-        (void)dc_text_set(&e->kept_route, report.message);
+        dc_text_set(&e->kept_route, report.message);
 }
 
 bool dc_keeps_former_route(const struct dc_observation *s)

@@ -31,23 +31,21 @@ static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
 
 #define READER "reader"
 
-bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node)
+void dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node)
 {
     const bool has_reader = route.writer == DC_WRITER_WORKER_WITH_READER;
     const char *writer = writers[has_reader ? DC_WRITER_WORKER : route.writer];
 
-    if (!dc_json_put(annotations, DC_ANNOTATION_ROUTE,
-                     json_sprintf("%s/%s/%s%s", supplies[route.supply], writer,
-                                  storages[route.storage], has_reader ? "/" READER : "")))
-        return false;
+    dc_json_put(annotations, DC_ANNOTATION_ROUTE,
+                json_sprintf("%s/%s/%s%s", supplies[route.supply], writer,
+                             storages[route.storage], has_reader ? "/" READER : ""));
     if (!dc_writer_is_pod(route.writer))
-        return true;
-    if (dc_text(waiting_node)[0] &&
-        !dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(waiting_node)))
-        return false;
+        return;
+    if (dc_text(waiting_node)[0])
+        dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(waiting_node));
     /* The scheduler chooses a pod's node, so its first generation can be recorded at once. */
-    return dc_json_put(annotations, DC_ANNOTATION_MODE, json_string(writer)) &&
-           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
+    dc_json_put(annotations, DC_ANNOTATION_MODE, json_string(writer));
+    dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
 }
 
 /* Advances *text past its next word, and sets *ret to that word's index in names. */

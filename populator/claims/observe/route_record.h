@@ -18,9 +18,9 @@
 
 /*
  * Records the route in the annotations of a new temporary PVC. `waiting_node` is where an agent
- * waits for an upload instead of a worker pod, or NULL or "". Returns false if out of memory.
+ * waits for an upload instead of a worker pod, or NULL or "".
  */
-bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node);
+void dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node);
 
 /*
  * Reads the route of s->temporary_pvc. For a PVC of an older release, it is derived from other

@@ -74,9 +74,7 @@ static uint64_t hash_current_period(struct dc_view *view, const struct dc_observ
 {
     if (!s->origin || dc_pod_writing_claim(view, dc_namespace(s->origin), dc_name(s->origin)))
         return 0;
-    const char *period = dc_get_unwritten_period(view, s->origin);
-
-    return period ? dc_hash_text(period) : 0;
+    return dc_hash_text(dc_get_unwritten_period(view, s->origin));
 }
 
 void dc_observe_source_writes(struct dc_view *view, struct dc_entry *e,

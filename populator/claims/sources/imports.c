@@ -58,9 +58,9 @@ static bool share_with_cache(struct dc_claims *c, const struct import *i,
                              struct dc_entry *claim, uint64_t now_ms)
 {
     if (claim->restarts > 0 ||
-        get_listing_validity_ms(i, claim->source_generation, now_ms) == 0 ||
-        !dc_probe_copy(&claim->probe, &i->found))
+        get_listing_validity_ms(i, claim->source_generation, now_ms) == 0)
         return false;
+    dc_probe_copy(&claim->probe, &i->found);
     dc_wake_claim(c, claim->uid);
     return true;
 }
@@ -84,8 +84,8 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
                own->source_generation == claim->source_generation;
 
     if (may && own->probe.state == DC_PROBE_OK &&
-        get_probe_validity_ms(&own->probe, view->now_ms) > 0 &&
-        dc_probe_copy(&claim->probe, &own->probe)) {
+        get_probe_validity_ms(&own->probe, view->now_ms) > 0) {
+        dc_probe_copy(&claim->probe, &own->probe);
         claim->share_until_ms = view->now_ms;
         dc_wake_claim(c, claim->uid);
         return true;
@@ -104,8 +104,10 @@ static void store_probe_result(struct dc_claims *c, const char *uid, int64_t gen
 {
     struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, uid);
 
-    if (i && generation >= i->generation && dc_probe_copy(&i->found, found))
-        i->generation = generation;
+    if (generation < i->generation)
+        return;
+    dc_probe_copy(&i->found, found);
+    i->generation = generation;
 }
 
 /*
@@ -121,8 +123,7 @@ void dc_import_record_probe(struct dc_claims *c, const struct dc_entry *claim)
         return;
     }
     struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, claim->source_uid);
-    if (i)
-        (void)dc_text_set(&i->uncounted, dc_text(p->validator));
+    dc_text_set(&i->uncounted, dc_text(p->validator));
 }
 
 void dc_import_record_fill(struct dc_claims *c, const struct dc_entry *claim,
@@ -176,8 +177,8 @@ static bool is_outdated(const json_t *import, const struct import *i)
 
 static void store_own_probe_result(struct import *i)
 {
-    if (dc_probe_copy(&i->found, &i->entry.probe))
-        i->generation = i->entry.source_generation;
+    dc_probe_copy(&i->found, &i->entry.probe);
+    i->generation = i->entry.source_generation;
     free(dc_steal(i->uncounted));
     i->has_new_secrets = false;
     dc_secrets_forget(&i->entry.secrets);
@@ -251,8 +252,8 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     if (dc_handle_action_responses(&run))
         store_own_probe_result(i);
     out->forget = !import;
-    if (import &&
-        dc_observe_import(view, e, run.claims->last_probe_node, &s, &out->failure) == 0) {
+    if (import) {
+        dc_observe_import(view, e, run.claims->last_probe_node, &s);
         if (i->found.state != DC_PROBE_NONE && i->generation == e->source_generation)
             dc_set_status(out, dc_import_make_status(import, &i->found, view->now));
         dc_observe_probe_pod(&run, &s.observed.probe_pod);

@@ -49,7 +49,7 @@ void dc_probe_enforce_pin(struct dc_probe_findings *probe, const json_t *import)
     (void)snprintf(message, sizeof message,
                    "the source has changed and does not offer version %.160s",
                    dc_json_annotation_or_empty(import, DC_ANNOTATION_PINNED_VERSION));
-    (void)dc_text_set(&probe->message, message);
+    dc_text_set(&probe->message, message);
 }
 
 int dc_require_pinned_version(const struct dc_probe_findings *probe, const json_t *import,

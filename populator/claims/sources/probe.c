@@ -138,7 +138,7 @@ static void record_probe_failure(struct dc_probe_findings *p, const char *reason
     if (retryable)
         p->cause.remedy = DC_REMEDY_RETRY;
     (void)snprintf(p->reason, sizeof p->reason, "%s", reason);
-    (void)dc_text_set(&p->message, err->msg);
+    dc_text_set(&p->message, err->msg);
 }
 
 /*
@@ -187,7 +187,7 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
 {
     json_t *labels = r->n_labels > 0 ? json_object() : NULL;
 
-    for (size_t i = 0; labels && i < r->n_labels; i++)
+    for (size_t i = 0; i < r->n_labels; i++)
         add_label(labels, r->labels[i], strlen(r->labels[i]));
     return labels;
 }
@@ -195,24 +195,17 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
 static void store_source_details(struct dc_probe_findings *p,
                                  const Decant__V1alpha1__ProbeSourceResponse *r)
 {
-    struct dc_err err = {0};
-
     dc_probe_forget(p);
-    if (!dc_text_set(&p->validator, r->validator)) {
-        /* Without the validator, a change of the source would go unnoticed. */
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "out of memory");
-        record_probe_failure(p, dc_err_reason(err.kind), &err, true);
-        return;
-    }
+    dc_text_set(&p->validator, r->validator);
     p->labels = read_labels(r);
     p->state = DC_PROBE_OK;
     p->virtual_bytes = r->virtual_bytes;
     p->files = r->files;
     p->room_bytes = r->room_bytes;
     p->directories = r->folders;
-    /* The version is valid only together with the digest and the variant. */
-    if (dc_text_set(&p->digest, r->digest) && dc_text_set(&p->variant, r->variant))
-        (void)dc_text_set(&p->version, r->version);
+    dc_text_set(&p->digest, r->digest);
+    dc_text_set(&p->variant, r->variant);
+    dc_text_set(&p->version, r->version);
 }
 
 void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
@@ -438,8 +431,8 @@ json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findin
     (void)json_object_del(status, "error");
     /* The cache controller owns this field. */
     json_t *cache = dc_json_at(import, "status.cache");
-    if (cache && json_object_set(status, "cache", cache) != 0)
-        return NULL;
+    if (cache)
+        json_object_set(status, "cache", cache);
     if (probe->cause.remedy != DC_REMEDY_NONE &&
         !dc_json_put(status, "error",
                      dc_error_make(probe->reason,

@@ -64,8 +64,8 @@ bool dc_import_needs_probe(const json_t *import);
 /* Whether the Import's status reports a permanent error for its current spec. */
 bool dc_import_is_refused(const json_t *import);
 /*
- * Builds an Import's status. Returns a new reference, or NULL if out of memory. After a
- * temporary error, earlier results are kept.
+ * Builds an Import's status. Returns a new reference, or NULL if the probe's text is not valid
+ * UTF-8. After a temporary error, earlier results are kept.
  */
 json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now);

@@ -30,10 +30,6 @@ bool dc_acquire_probe_pod(const struct dc_action_run *run, struct dc_agent_pod *
     struct dc_call_pod *p = dc_wake_or_add(run->claims->work, &dc_probe_pod_reconciler, ns);
     struct dc_entry *e = run->entry;
 
-    if (!p) {
-        run->out->incomplete = true;
-        return false;
-    }
     e->needs_probe_pod = true;
     if (e->probe.state == DC_PROBE_FAILED && p->failed_pods == 0)
         dc_call_pod_avoid_node(p, e->probe.node);

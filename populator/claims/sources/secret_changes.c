@@ -69,10 +69,8 @@ static bool poll_versions(struct dc_action_run *run, char ret[DC_VERSIONS_SIZE])
                                 : POLL_UNATTENDED_MS;
         poll->due_ms = view->now_ms + poll->interval_ms;
     }
-    if (view->now_ms < poll->due_ms) {
-        dc_wake_in(run->out, poll->due_ms - view->now_ms);
+    if (dc_wait_until(run->out, view, poll->due_ms))
         return is_answered && hash_responses(view, n, ret) && strcmp(ret, poll->versions) != 0;
-    }
     for (size_t i = 0; i < n; i++)
         dc_read(run->out, dc_ref_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
                 run->s->source_ns, needs[i].name);

@@ -56,9 +56,8 @@ void dc_listing_end(struct dc_claims *c, struct dc_entry *e, bool has_answer)
     e->listing.begun_ms = 0;
     for (struct dc_entry *next; (next = LIST_FIRST(&e->listing.followers)) != NULL;) {
         dc_listing_unfollow(next);
-        /* If the copy fails, that PVC lists the files itself. */
         if (has_answer)
-            (void)dc_probe_copy(&next->probe, &e->probe);
+            dc_probe_copy(&next->probe, &e->probe);
         dc_wake_claim(c, next->uid);
     }
 }

@@ -12,6 +12,7 @@
 #include "base/crypto/hash.h"
 #include "base/crypto/signed_token.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "decant/log.h"
 #include "observe/workers_and_agents.h"
@@ -76,8 +77,8 @@ static void set_condition(struct upload_state *u, bool ready, const char *reason
                           const char *message)
 {
     u->ready = ready;
-    (void)dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
-    (void)dc_text_set(&u->message, message);
+    dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
+    dc_text_set(&u->message, message);
 }
 
 /* Updates the target. The address of an agent that is temporarily not ready is kept. */
@@ -188,8 +189,6 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         o->source.refusal[0])
         return;
     struct upload_state *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
-    if (!u)
-        return;
     (void)snprintf(e->upload_uid, sizeof e->upload_uid, "%s", dc_uid(s->source));
     u->ending = false;
     if (o->claim.deleting) {
@@ -280,7 +279,7 @@ static int make_token(const struct dc_view *view, const json_t *upload,
     const char *crt, *key;
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+        return dc_fail(err, DC_INTERNAL, 0, "a name for the upload token is not valid UTF-8");
     if (view->config->tls_dir)
         return dc_signed_token_create_from_dir(view->config->tls_dir, text, ret, err);
     if (!dc_certs_get_identity(dc_work_runtime(c->work)->certs, &crt, &key))
@@ -347,10 +346,10 @@ static void write_secret(struct dc_view *view, const json_t *upload, struct uplo
 static void report_refusal(const struct dc_view *view, const json_t *upload,
                            const struct dc_err *why, struct dc_outcome *out)
 {
-    dc_autofree char *message = dc_asprintf("retrying automatically: %s", why->msg);
+    dc_autofree char *message = dc_xasprintf("retrying automatically: %s", why->msg);
 
-    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", dc_text(message));
-    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", dc_text(message));
+    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", message);
+    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", message);
 }
 
 static void handle_secret_response(const struct dc_view *view, const json_t *upload,
@@ -434,10 +433,8 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
         return;
     if (u->claim_is_deleted && !u->has_turn && view->now_ms >= u->due_ms)
         schedule_deletion_report(view->context, u, view->now_ms);
-    if (view->now_ms < u->due_ms) {
-        dc_wake_in(out, u->due_ms - view->now_ms);
+    if (dc_wait_until(out, view, u->due_ms))
         return;
-    }
     u->due_ms = 0;
     if (is_token_due(view, u)) {
         write_secret(view, upload, u, out);

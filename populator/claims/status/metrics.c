@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "web/metrics.h"
@@ -177,15 +178,13 @@ static void create_series(struct dc_claims_metrics *m, struct dc_family *retried
 int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_metrics **ret,
                           struct dc_err *err)
 {
-    dc_autofree struct dc_claims_metrics *m = calloc(1, sizeof *m);
+    dc_autofree struct dc_claims_metrics *m = dc_xcalloc(1, sizeof *m);
 
-    if (!m)
-        return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     if (dc_metrics_add_all(shared->all, families, N_FAMILIES, m->family, err) != 0)
         return -1;
     create_series(m, shared->family[DC_RUNTIME_RETRIES]);
     if (dc_metrics_has_overflowed(shared->all))
-        return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
+        return dc_fail(err, DC_INTERNAL, 0, "cannot create all series of the metrics");
     *ret = dc_steal(m);
     return 0;
 }

@@ -163,16 +163,16 @@ static json_t *make_failed_with(const struct dc_status_fields *f)
                      f->facts.secret_versions);
 }
 
-static bool add_prepared_condition(json_t *status, const struct dc_status_fields *f)
+static void add_prepared_condition(json_t *status, const struct dc_status_fields *f)
 {
     static const char *const reasons[] = {[DC_AWAITS_DRIVER] = DC_PREPARED_AWAITS_DRIVER,
                                           [DC_DRY_RUN_REJECTED] = DC_PREPARED_REJECTED,
                                           [DC_AWAITS_SOURCE] = DC_PREPARED_AWAITS_SOURCE};
     const enum dc_preparation state = f->report->preparation;
 
-    return state == DC_PREPARATION_NONE ||
-           dc_condition_put(status, DC_PREPARED, state == DC_AWAITS_SOURCE ? "True" : "False",
-                            reasons[state], "", f->since);
+    if (state != DC_PREPARATION_NONE)
+        dc_condition_put(status, DC_PREPARED, state == DC_AWAITS_SOURCE ? "True" : "False",
+                         reasons[state], "", f->since);
 }
 
 static void add_progress_time(json_t *status, int64_t wall_ms)
@@ -195,8 +195,9 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     dc_autojson json_t *status = json_pack(
         "{ss s[o]}", "phase", dc_phase_name(f->report->phase), "conditions", populated);
 
-    if (!status || !add_prepared_condition(status, f))
+    if (!status)
         return NULL;
+    add_prepared_condition(status, f);
     put_field(status, f, "progress", format_progress(f));
     /* The zeros that are written after the image do not count towards the total. */
     const uint64_t most = f->fill->total_bytes > 0 ? f->fill->total_bytes : UINT64_MAX;
@@ -271,9 +272,11 @@ static void report_event(struct dc_population *p, const struct dc_report *report
     if (report->event == DC_EVENT_NONE || hash == p->event.hash)
         return;
     p->event.hash = hash;
-    if (report->event == DC_EVENT_TRANSIENT && dc_text_set(&p->event.reason, report->reason) &&
-        dc_text_set(&p->event.message, report->message))
+    if (report->event == DC_EVENT_TRANSIENT) {
+        dc_text_set(&p->event.reason, report->reason);
+        dc_text_set(&p->event.message, report->message);
         return;
+    }
     drop_waiting_event(p);
     p->event.any_sent = true;
     dc_add_event(out, report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
@@ -484,7 +487,7 @@ static void set_desired_status(struct dc_population *p, json_t *status)
     (void)json_object_update_missing(wanted, before);
     dc_autofree char *text = wanted ? json_dumps(wanted, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
     if (!text || dc_hash_text(text) == p->wanted_hash)
-        return; /* If memory ran out, the next report tries again. */
+        return;
     free(p->wanted);
     p->wanted_hash = dc_hash_text(text);
     p->wanted = dc_steal(text);
@@ -499,8 +502,8 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
     if (report->phase == DC_PHASE_NONE)
         return;
     struct dc_population *p = dc_wake_or_add(c->work, &dc_population_reconciler, e->uid);
-    if (!p || !dc_text_set(&p->ns, e->ns) || !dc_text_set(&p->name, e->name))
-        return;
+    dc_text_set(&p->ns, e->ns);
+    dc_text_set(&p->name, e->name);
     bool goes = !p->is_terminating && dc_json_is_deleting(claim), was_last = is_final_status(p);
 
     p->begun_ms = p->begun_ms ? p->begun_ms : view->now_ms;
@@ -520,8 +523,7 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
 
     memcpy(p->fill_id, e->fill_id, sizeof p->fill_id);
     if (report->event == DC_EVENT_WARNING || report->phase == DC_PHASE_Succeeded)
-        (void)dc_text_set(&p->last_error,
-                          report->phase == DC_PHASE_Succeeded ? "" : report->message);
+        dc_text_set(&p->last_error, report->phase == DC_PHASE_Succeeded ? "" : report->message);
     p->routine = dc_backlog_is_routine(report) && !p->last_error;
     report_event(p, report, out);
 

@@ -54,11 +54,11 @@ enum dc_state dc_population_state(const struct dc_claims *c, const char *uid, in
 /* Whether the PVC's Population has no status update queued or in flight. */
 bool dc_population_is_written(const struct dc_claims *c, const char *uid);
 
-/* Builds the Population for a PVC. Returns a new reference, or NULL if out of memory. */
+/* Builds the Population for a PVC. Returns a new reference. */
 json_t *dc_population_make(const char *ns, const char *name, const char *uid);
 /*
- * The input of dc_status_make(), which returns a new Population status, or NULL if out of
- * memory.
+ * The input of dc_status_make(), which returns a new Population status, or NULL if the report
+ * is not valid UTF-8.
  */
 struct dc_status_fields {
     const struct dc_report *report;

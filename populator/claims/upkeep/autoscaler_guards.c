@@ -84,18 +84,16 @@ static json_t *build_guard_pod(const json_t *template, const json_t *home, const
 {
     json_t *annotations = json_pack("{ss ss}", "cluster-autoscaler.kubernetes.io/safe-to-evict",
                                     "false", "karpenter.sh/do-not-disrupt", "true");
-    dc_autojson json_t *metadata = json_pack(
-        "{ss+ ss s{ss} so s[o]}", "name", PREFIX, dc_uid(node), "namespace", dc_name(home),
-        "labels", "app.kubernetes.io/name", "decant-guard", "annotations", annotations,
-        "ownerReferences", dc_owner_ref(DC_KUBE_NAMESPACE, home, false));
+    json_t *metadata = json_pack("{ss+ ss s{ss} so s[o]}", "name", PREFIX, dc_uid(node),
+                                 "namespace", dc_name(home), "labels", "app.kubernetes.io/name",
+                                 "decant-guard", "annotations", annotations, "ownerReferences",
+                                 dc_owner_ref(DC_KUBE_NAMESPACE, home, false));
 
-    if (!dc_opt_out_of_meshes(metadata))
-        return NULL;
+    dc_opt_out_of_meshes(metadata);
     /* A cluster's policies may demand the labels that worker pods have. */
     (void)json_object_update_missing(json_object_get(metadata, "labels"),
                                      dc_json_at(template, "template.metadata.labels"));
-    return dc_assemble_object(DC_KUBE_POD, dc_steal(metadata),
-                              make_spec(template, dc_name(node)));
+    return dc_assemble_object(DC_KUBE_POD, metadata, make_spec(template, dc_name(node)));
 }
 
 /* Builds a guard pod that is scheduled like a worker pod for this PV. */
@@ -106,9 +104,9 @@ static json_t *make_zone_guard(const json_t *template, const json_t *home, const
 
     (void)json_object_del(spec, "nodeName");
     (void)json_object_del(spec, "tolerations");
-    if (!dc_json_put(json_object_get(pod, "metadata"), "name",
-                     json_sprintf(ZONE_PREFIX "%s", dc_uid(volume))) ||
-        json_object_update_new(
+    dc_json_put(json_object_get(pod, "metadata"), "name",
+                json_sprintf(ZONE_PREFIX "%s", dc_uid(volume)));
+    if (json_object_update_new(
             spec, json_pack("{sO* sO* s{s{sO}}}", "tolerations",
                             dc_json_at(template, "template.spec.tolerations"), "nodeSelector",
                             dc_json_at(template, "template.spec.nodeSelector"), "affinity",
@@ -238,10 +236,8 @@ static void reconcile_guards(struct dc_view *view, const json_t *object, void *s
     out->finished = true;
     if (is_on && g->next_check_ms == 0)
         g->next_check_ms = view->now_ms + CHECK_INTERVAL_MS;
-    if (is_on && view->now_ms < g->next_check_ms) {
-        dc_wake_in(out, g->next_check_ms - view->now_ms);
+    if (is_on && dc_wait_until(out, view, g->next_check_ms))
         return;
-    }
     dc_autojson json_t *places = json_object();
     const bool any = is_on && find_guard_targets(c, &quiet, places);
 

@@ -65,9 +65,11 @@ static void relay_errors(struct dc_claims *c, const json_t *proxy, const json_t 
         count += DC_MAX(dc_json_int(event, "count"), (int64_t)1);
         message = dc_json_text_or_empty(event, "message");
     }
-    if (count > 0 && dc_json_put(c->observer.proxy_errors, dc_uid(proxy),
-                                 json_pack("{sI ss}", "count", count, "message", message)))
-        dc_wake_topic(c->work, dc_uid(proxy));
+    if (count == 0)
+        return;
+    dc_json_put(c->observer.proxy_errors, dc_uid(proxy),
+                json_pack("{sI ss}", "count", count, "message", message));
+    dc_wake_topic(c->work, dc_uid(proxy));
 }
 
 /*

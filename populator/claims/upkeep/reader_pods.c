@@ -70,18 +70,10 @@ static void record_blocked(const struct run *r)
         dc_add_warning_about(r->out, r->claim, "ReaderBlocked", r->message);
 }
 
-static bool must_back_off(const struct run *r)
-{
-    if (r->view->now_ms >= r->reader->retry_ms)
-        return false;
-    dc_wake_in(r->out, r->reader->retry_ms - r->view->now_ms);
-    return true;
-}
-
 static void back_off(const struct run *r, unsigned failures)
 {
     r->reader->retry_ms = r->view->now_ms + dc_plan_backoff_ms(failures, r->view->jitter);
-    (void)must_back_off(r);
+    (void)dc_wait_until(r->out, r->view, r->reader->retry_ms);
 }
 
 /* --- Creating the pod and its Secret --- */
@@ -299,7 +291,7 @@ static void maintain_pod(struct run *r)
         replace_ended_pod(r, &report);
     else if (report.outdated)
         dc_delete(r->out, DC_KUBE_POD, r->pod);
-    else if (must_back_off(r))
+    else if (dc_wait_until(r->out, r->view, r->reader->retry_ms))
         return;
     else if (report.state == DC_WORKER_WAITS && reader->stage == LACKS_SECRET)
         create_secret(r);
@@ -353,7 +345,7 @@ static void reconcile_reader(struct dc_view *view, const json_t *object, void *s
             "a reader pod needs the PodTemplate decant-worker, which does not exist. "
             "Apply deploy/worker (Helm: set worker.enabled=true)");
         record_blocked(&r);
-    } else if (!must_back_off(&r) && !await_network_policies(&r)) {
+    } else if (!dc_wait_until(out, view, r.reader->retry_ms) && !await_network_policies(&r)) {
         create_pod(&r);
     }
 }

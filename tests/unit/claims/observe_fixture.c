@@ -155,7 +155,5 @@ int observe_teardown(void **state)
 
 void observe_entry(struct observe_world *w, struct dc_observation *s)
 {
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_observe_claim(&w->observer, w->view, w->e, s, &err), 0);
+    dc_observe_claim(&w->observer, w->view, w->e, s);
 }

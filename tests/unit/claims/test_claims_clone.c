@@ -112,12 +112,9 @@ static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
     dc_autojson json_t *class = parse(class_text);
     const struct dc_shared_snapshot_spec spec = {
         "hidden", "clone-u-1", "u-1 u-2", origin, volume, class, "node-1", snapshot, false};
-    struct dc_err err = {0};
 
-    assert_int_equal(dc_shared_snapshot_make(&spec, ret_snapshot, &err), 0);
-    assert_int_equal(
-        dc_shared_snapshot_make_content(&spec, snapshot ? NULL : "s-uid", ret_content, &err),
-        0);
+    *ret_snapshot = dc_shared_snapshot_make(&spec);
+    *ret_content = dc_shared_snapshot_make_content(&spec, snapshot ? NULL : "s-uid");
 }
 
 /* The driver creates this content for Decant alone. */
@@ -205,11 +202,10 @@ TEST(the_pvc_that_a_copy_reads_is_recognised_as_ours)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
                                        NULL,     "node-1", NULL,        true,  7};
-    struct dc_err err = {0};
     json_t *claim = NULL;
     const char *uid;
 
-    assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
+    claim = dc_copy_source_make(&spec);
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
     assert_false(dc_copy_source_is_ours(claim, "other", &uid));
@@ -226,7 +222,7 @@ TEST(the_pvc_that_a_copy_reads_is_recognised_as_ours)
 
     spec.node = "";
     spec.block = false;
-    assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
+    claim = dc_copy_source_make(&spec);
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Filesystem");
     assert_null(dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE));
     (void)json_object_del(dc_json_at(claim, "metadata.labels"), DC_LABEL_MANAGED_BY);
@@ -271,7 +267,7 @@ TEST_WITH(a_duplicate_pv_cannot_delete_the_original_volume, observe_setup, obser
     assert_null(dc_json_at(volume, "spec.claimRef.uid"));
     assert_string_equal(dc_json_str(volume, "spec.claimRef.name"), "source-u-1");
 
-    assert_int_equal(dc_duplicate_pv_make_claim(&spec, &claim, &err), 0);
+    claim = dc_duplicate_pv_make_claim(&spec);
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
     assert_false(dc_is_temporary_pvc(claim, "hidden"));

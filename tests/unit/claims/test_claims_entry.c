@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * claims/observe/entry.c: the memory of a PVC's entry, and its strings when allocations fail.
- */
+/* claims/observe/entry.c: the memory of a PVC's entry, and its strings. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +7,6 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "lib/fault.h"
 #include "lib/test.h"
 #include "observe/entry.h"
 
@@ -22,8 +19,8 @@ TEST(an_entry_for_a_waiting_pvc_stays_small)
     size_t before = mallinfo2().uordblks;
     for (int i = 0; i < MANY; i++) {
         all[i] = calloc(1, sizeof **all);
-        assert_true(dc_entry_set_names(all[i], "shop", "data-db-0", "fedora-import"));
-        assert_true(dc_text_set(&all[i]->probe.validator, "\"5d8c72a5edda8d6a-100000\""));
+        dc_entry_set_names(all[i], "shop", "data-db-0", "fedora-import");
+        dc_text_set(&all[i]->probe.validator, "\"5d8c72a5edda8d6a-100000\"");
     }
     size_t each = (mallinfo2().uordblks - before) / MANY; /* 0 under a sanitizer */
     print_message("%zu bytes a claim\n", each);
@@ -40,54 +37,33 @@ TEST(setting_a_text_never_leaves_the_old_value)
 {
     char *text = NULL, many[2 * DC_TEXT_SIZE];
 
-    assert_true(dc_text_set(&text, ""));
+    dc_text_set(&text, "");
     assert_null(text);
     assert_string_equal(dc_text(text), "");
-    assert_true(dc_text_set(&text, "one"));
+    dc_text_set(&text, "one");
     const char *kept = text;
-    assert_true(dc_text_set(&text, "one"));
+    dc_text_set(&text, "one");
     assert_ptr_equal(text, kept);
-    assert_true(dc_text_set(&text, "on"));
+    dc_text_set(&text, "on");
     assert_string_equal(text, "on");
 
     memset(many, 'x', sizeof many - 1);
     many[sizeof many - 1] = '\0';
-    assert_true(dc_text_set(&text, many));
+    dc_text_set(&text, many);
     assert_int_equal(strlen(text), DC_TEXT_SIZE - 1);
-
-    /* An older value must not be mistaken for this one. */
-    t_fault_arm(0);
-    assert_false(dc_text_set(&text, "two"));
-    assert_true(t_fault_disarm());
-    assert_string_equal(dc_text(text), "");
+    free(text);
 }
 
-static bool live(struct dc_entry *e, const json_t *source)
+TEST(a_retry_forgets_the_result_of_the_probe)
 {
-    dc_entry_reset_if_source_changed(e, source, "");
-    if (!dc_entry_set_names(e, "ns", "disk", "image") ||
-        !dc_text_set(&e->probe.message, "cannot connect") ||
-        !dc_text_set(&e->fill.digest, "sha256:ab"))
-        return false;
-    dc_fill_forget(&e->fill);
-    dc_entry_reset_if_source_changed(e, source, "again");
-    return !e->probe.message;
-}
+    dc_autojson json_t *source = json_pack("{s{ss}}", "metadata", "uid", "s-1");
+    struct dc_entry e = {0};
 
-TEST(a_value_lost_to_a_failed_allocation_is_set_on_the_next_attempt)
-{
-    bool more = true;
-
-    for (long nth = 0; more; nth++) {
-        dc_autojson json_t *source = json_pack("{s{ss}}", "metadata", "uid", "s-1");
-        struct dc_entry e = {0};
-
-        t_fault_arm(nth);
-        (void)live(&e, source);
-        more = t_fault_disarm();
-        assert_true(live(&e, source));
-        dc_entry_done(&e);
-    }
+    dc_entry_reset_if_source_changed(&e, source, "");
+    dc_text_set(&e.probe.message, "cannot connect");
+    dc_entry_reset_if_source_changed(&e, source, "again");
+    assert_null(e.probe.message);
+    dc_entry_done(&e);
 }
 
 /* The count determines the backoff before the next attempt. */

@@ -7,7 +7,6 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "claims/status/metrics.h"
-#include "lib/fault.h"
 #include "lib/test.h"
 
 static struct dc_runtime_metrics *shared;
@@ -122,8 +121,7 @@ TEST(gauges_show_the_current_pvcs_and_agents)
     end(m);
 }
 
-/* Counting is also allowed without metrics. */
-TEST(creating_the_metrics_fails_cleanly_without_memory)
+TEST(counting_is_allowed_without_metrics)
 {
     dc_claims_metrics_action(NULL, DC_ACT_PROBE, true);
     dc_claims_metrics_reconciled(NULL, 1);
@@ -132,24 +130,6 @@ TEST(creating_the_metrics_fails_cleanly_without_memory)
     dc_claims_metrics_bytes(NULL, 1, 1);
     dc_claims_metrics_fill(NULL, "OK");
     dc_claims_metrics_fill_time(NULL, 1);
-    for (long nth = 0;; nth++) {
-        struct dc_claims_metrics *m = NULL;
-        struct dc_err err = {0};
-
-        shared = NULL;
-        t_fault_arm(nth);
-        int rc = dc_runtime_metrics_new(&shared, &err);
-        if (rc == 0)
-            rc = dc_claims_metrics_new(shared, &m, &err);
-        bool fired = t_fault_disarm();
-
-        assert_int_equal(rc == 0, m != NULL);
-        end(m);
-        if (!fired)
-            return;
-        assert_int_equal(rc, -1);
-        assert_int_equal(err.kind, DC_NO_MEMORY);
-    }
 }
 
 /* Prints a sample of every family for metrics_page.py, including those that appear later. */

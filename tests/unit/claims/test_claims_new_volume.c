@@ -116,7 +116,7 @@ TEST_WITH(an_annotated_temporary_pvc_waits_for_its_own_new_pv, observe_setup, ob
     observed_fill(w);
     json_object_del(json_object_get(p, "spec"), "volumeName");
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
-    assert_true(dc_annotate_for_new_volume(notes, "csi.example"));
+    dc_annotate_for_new_volume(notes, "csi.example");
     assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER), "csi.example");
     observe_set(w, DC_KUBE_PVC, p);
     json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid", json_string("another"));
@@ -167,7 +167,7 @@ TEST_WITH(provisioning_is_deferred_until_an_upload_begins, observe_setup, observ
     observed_fill(w);
     json_object_del(json_object_get(p, "spec"), "volumeName");
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
-    assert_true(dc_annotate_for_new_volume(notes, NULL));
+    dc_annotate_for_new_volume(notes, NULL);
     assert_null(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER));
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &before);

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit claims_fill_status LINK decant_claims)
 target_link_options(test_claims_fill_status PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_wake -Wl,--wrap=dc_work_runtime)
-decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_claims)
-target_link_options(test_claims_entry PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 
 foreach(module claims_made_from claims_new_volume claims_observe claims_observe_nodes claims_placement claims_device_clone
         claims_worker claims_observe_worker claims_direct_mode claims_clone claims_choose_node claims_probe

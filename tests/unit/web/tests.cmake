@@ -2,8 +2,8 @@
 foreach(module metrics http_server web_prometheus_text)
     decant_test(unit ${module} LINK decant_web)
 endforeach()
-# The node and claims directories define the other two tests. All three make allocations fail.
-foreach(module metrics node_metrics claims_metrics)
+# The node directory defines the other test. Both make allocations fail.
+foreach(module metrics node_metrics)
     target_sources(test_${module} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/fault.c)
     target_link_options(test_${module} PRIVATE
         -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
