@@ -28,6 +28,7 @@ struct scrape {
 
 static void begin(struct scrape *s, const struct t_reply *script, size_t n)
 {
+    kube_begin(&s->fx, script, n);
     s->access = dc_scraper_access_new(s->fx.loop, s->fx.kube);
 }
 
