@@ -14,6 +14,7 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "base/time/duration.h"
@@ -24,9 +25,9 @@
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "copy/source_hold.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
+#include "fill/source_hold.h"
 #include "push/missing_data.h"
 #include "push/ownership/standalone.h"
 #include "push/push.h"
@@ -243,12 +244,10 @@ static int check_lookalike(const struct copy_settings *s, unsigned format, struc
 static int check_disk_in_directory(const struct copy_settings *s, unsigned format,
                                    struct dc_err *err)
 {
-    dc_autofree char *image = dc_asprintf("%s/" DC_IMAGE_NAME, s->source);
+    dc_autofree char *image = dc_xasprintf("%s/" DC_IMAGE_NAME, s->source);
     struct disk_probe c;
     struct stat st;
 
-    if (!image)
-        return dc_fail(err, DC_NO_MEMORY, 0, "DISK");
     if (is_push_to_chain(s) || format >= COPY_FILE_TAR || lstat(image, &st) != 0 ||
         !S_ISREG(st.st_mode))
         return 0;
@@ -308,7 +307,7 @@ struct push_command {
     /* The settings with URL as the source. `to` points into them. */
     struct copy_settings as_source;
     struct copy_source to; /* The destination, parsed and authenticated like a source. */
-    struct copy_source_hold hold;
+    struct dc_source_hold hold;
     struct dc_err hold_err; /* Why the push was stopped, if DISK got a writer. */
     struct dc_loop *loop;
     struct copy_display display;
@@ -369,9 +368,7 @@ static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
                                  &(struct dc_err){0}) != 0)
         return 0; /* The push itself will report this error. */
     const char *name = strrchr(source, '/') + 1;
-    dc_autofree char *path = dc_asprintf("%s%s", store->path, name);
-    if (!path)
-        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    dc_autofree char *path = dc_xasprintf("%s%s", store->path, name);
     if (writes_object(store->name, name) && is_same_file(path, source))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the push would replace its own source, %s. Use another URL",
@@ -449,7 +446,7 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
 {
     struct push_command *c = arg;
 
-    if (!c->interrupted && copy_source_hold_renew(&c->hold, &c->hold_err) != 0)
+    if (!c->interrupted && dc_source_hold_renew(&c->hold, &c->hold_err) != 0)
         c->interrupted = true;
     c->shown.state = DC_FILL_WRITING;
     c->shown.written = c->shown.pulled = p->disk;
@@ -469,7 +466,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
     struct copy_stop *stop = NULL;
     int rc = -1;
 
-    if (copy_source_hold_take(&c->hold, c->s->source, err) == 0 &&
+    if (dc_source_hold_take(&c->hold, c->s->source, err) == 0 &&
         dc_loop_new(&c->loop, err) == 0 &&
         copy_start_signal_thread(c->loop, on_stop, c,
                                  c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
@@ -482,7 +479,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
     }
     if (rc != 0 && c->hold_err.kind != DC_OK)
         *err = c->hold_err;
-    copy_source_hold_release(&c->hold);
+    dc_source_hold_release(&c->hold);
     copy_end_signal_thread(stop);
     dc_loop_free(c->loop);
     return rc;

@@ -56,10 +56,9 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         dc_describe_reader_source(&volume->reader, volume->volume,
                                   volume->memory->reader.certificate, &reader);
         request->remote = &reader.remote;
-    } else if (dc_volume_message(&objects, &message, &out->failure) == 0) {
-        request->volume = &message.volume;
     } else {
-        return;
+        (void)dc_volume_message(&objects, &message, &out->failure);
+        request->volume = &message.volume;
     }
     request->export_id = volume->id;
     request->generation = volume->plan.generation;
@@ -128,7 +127,7 @@ static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__F
     if (dc_ex_handle_reader_failure(v, &err, m))
         return;
     m->refused = m->refused || error->refused_by[0];
-    if (dc_err_problem(&err) == DC_PROBLEM_NO_SANDBOX) {
+    if (dc_err_problem(&err) == DC_PROBLEM_NEEDS_WORKER) {
         m->lacks_sandbox = true;
         reason = "DirectModeFailed";
     }
