@@ -328,7 +328,11 @@ remove_rest()
     remove_those "$condition"
     # The controller made these. Certificates that somebody brought have no such label.
     remove -n "$SYSTEM" secrets -l "$MADE"
-    [[ -n $OTHERS ]] || remove secrets -A -l "$MADE" --field-selector metadata.name=decant-node-tls # of bundles
+    if [[ -z $OTHERS ]]; then # The certificates of bundles. Those of 0.6.0 lack the second label.
+        remove secrets -A -l "$MADE,$PART"
+        remove secrets -A -l "$MADE" --field-selector metadata.name=decant-node-tls
+    fi
+    remove -n "$SYSTEM" leases.coordination.k8s.io decant-bundles
     remove -n "$SYSTEM" leases.coordination.k8s.io decant-controller
     [[ -n $OTHERS ]] || remove -n kube-system leases.coordination.k8s.io decant-installation
 }

@@ -21,7 +21,6 @@
 
 #define AGENT_TLS_NAME "decant-node"
 #define TARGET_SIZE    128
-#define HOST_SIZE      64 /* Buffer size for a certificate's common name. */
 #define AGENTS_MAX     4096
 #define FIND_MS        3000u
 /* Minimum time for which an unused connection is cached. */
@@ -32,8 +31,9 @@ struct dc_gw_agent {
     struct dc_rpc_client *rpc;
     unsigned refs;
     bool named; /* A node agent from the latest DNS lookup. Such entries are never evicted. */
-    char host[HOST_SIZE]; /* A worker pod's certificate name, or "" for a node agent. */
-    uint64_t until_ns;    /* Not evicted before this time. */
+    char
+        host[DC_GW_PEER_NAME_SIZE]; /* The name in its certificate, or "" for AGENT_TLS_NAME. */
+    uint64_t until_ns;              /* Not evicted before this time. */
     struct dc_gw_agent *next;
 };
 
@@ -113,10 +113,7 @@ static void mark_resolved(struct dc_gw_agent *a, bool named)
     a->until_ns = dc_clock_ns() + KEEP_NS;
 }
 
-/*
- * Adds or refreshes a connection. `host` is empty for a node agent. The caller holds
- * `all->lock`.
- */
+/* Adds or refreshes a connection. The caller holds `all->lock`. */
 static int add_agent(struct dc_gw_agents *all, const char *target, const char *host, bool named,
                      struct dc_err *err)
 {
@@ -131,7 +128,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
         }
     if (all->n == AGENTS_MAX)
         return dc_fail(err, DC_EXHAUSTED, 0, "more than %d agents", AGENTS_MAX);
-    if (strlen(target) >= TARGET_SIZE || strlen(host) >= HOST_SIZE)
+    if (strlen(target) >= TARGET_SIZE || strlen(host) >= DC_GW_PEER_NAME_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0, "the address or the name of an agent is too long");
     a = dc_xcalloc(1, sizeof *a);
     (void)snprintf(a->target, sizeof a->target, "%s", target);
@@ -200,10 +197,12 @@ static int add_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses 
 static bool should_query(const struct dc_gw_agent *a, const struct dc_gw_location *location,
                          const char *host)
 {
+    if (location && location->agent[0])
+        return strcmp(a->target, location->agent) == 0 &&
+               strcmp(a->host, location->agent_name) == 0;
     if (a->host[0])
-        return (!location || !location->agent[0]) && strcmp(a->host, host) == 0 &&
-               a->until_ns > dc_clock_ns();
-    return location ? strcmp(a->target, location->agent) == 0 : a->named;
+        return strcmp(a->host, host) == 0 && a->until_ns > dc_clock_ns();
+    return !location && a->named;
 }
 
 static void agents_free(struct dc_gw_agent *gone)
@@ -276,22 +275,23 @@ static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_locati
         dc_gw_resolve("--workers", host, all->workers, &worker, err) != 0)
         return -1;
     pthread_mutex_lock(&all->lock);
-    int rc = location->agent[0] ? add_agent(all, location->agent, "", false, err)
-                                : add_addresses(all, &worker, host, err);
+    int rc = location->agent[0]
+                 ? add_agent(all, location->agent, location->agent_name, false, err)
+                 : add_addresses(all, &worker, host, err);
     pthread_mutex_unlock(&all->lock);
     return rc;
 }
 
 int dc_gw_agents_get_by_address(struct dc_gw_agents *all, const char *target,
-                                const char *worker, struct dc_gw_agent **ret,
+                                const char *peer_name, struct dc_gw_agent **ret,
                                 struct dc_err *err)
 {
     struct dc_gw_agent *a = NULL;
 
     pthread_mutex_lock(&all->lock);
-    int rc = add_agent(all, target, worker, false, err);
+    int rc = add_agent(all, target, peer_name, false, err);
     for (a = rc == 0 ? all->first : NULL;
-         a && !(strcmp(a->host, worker) == 0 && strcmp(a->target, target) == 0);)
+         a && !(strcmp(a->host, peer_name) == 0 && strcmp(a->target, target) == 0);)
         a = a->next;
     if (a)
         a->refs++;

@@ -18,11 +18,14 @@
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_client.h"
 
+#define DC_GW_PEER_NAME_SIZE 160
+
 struct dc_gw_location {
     char node[256];    /* Empty if unknown. */
     uint64_t capacity; /* Volume size in bytes, or 0 if unknown. */
     /* "ADDRESS:PORT", or empty for a worker pod, which is found through DNS. */
     char agent[128];
+    char agent_name[DC_GW_PEER_NAME_SIZE]; /* In its certificate; empty for "decant-node". */
 };
 
 struct dc_gw_agents;
@@ -46,11 +49,11 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
                       const char *upload, const char *fill_id, struct dc_gw_agent **ret,
                       Decant__V1alpha1__UploadState **ret_state, struct dc_err *err);
 /*
- * Returns a reference to the agent at "ADDRESS:PORT". `worker` is a worker pod's certificate
- * name, or "" for a node agent. Thread-safe.
+ * Returns a reference to the agent at "ADDRESS:PORT". `peer_name` is the name in its
+ * certificate, or "" for "decant-node". Thread-safe.
  */
 int dc_gw_agents_get_by_address(struct dc_gw_agents *all, const char *target,
-                                const char *worker, struct dc_gw_agent **ret,
+                                const char *peer_name, struct dc_gw_agent **ret,
                                 struct dc_err *err);
 struct dc_rpc_client *dc_gw_agent_client(struct dc_gw_agent *agent);
 void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent); /* Accepts NULL. */

@@ -57,8 +57,10 @@ static int connect_to_server(struct dc_gw_export_reader *r, const json_t *object
     *ret_status = FAILED;
     (void)snprintf(r->id, sizeof r->id, "%s", dc_json_text_or_empty(server, "id"));
     (void)snprintf(r->node, sizeof r->node, "%s", dc_json_text_or_empty(server, "node"));
-    return dc_gw_agents_get_by_address(r->gw->agents, agent,
-                                       dc_json_text_or_empty(server, "worker"), &r->agent, err);
+    const char *name =
+        dc_json_text_or_empty(server, dc_json_at(server, "worker") ? "worker" : "agentName");
+
+    return dc_gw_agents_get_by_address(r->gw->agents, agent, name, &r->agent, err);
 }
 
 int dc_gw_export_get(struct dc_gw *gw, const char *export, json_t **ret, int *ret_status,

@@ -55,6 +55,8 @@ static int update_location(struct dc_gw_locator *l, const json_t *upload, struct
     (void)snprintf(l->location.node, sizeof l->location.node, "%s", node);
     (void)snprintf(l->location.agent, sizeof l->location.agent, "%s",
                    dc_json_text_or_empty(upload, "status.agent"));
+    (void)snprintf(l->location.agent_name, sizeof l->location.agent_name, "%s",
+                   dc_json_text_or_empty(upload, "status.agentName"));
     return 0;
 }
 

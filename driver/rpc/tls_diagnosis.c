@@ -41,15 +41,34 @@ static void handshake_done(struct handshake *l)
     ERR_clear_error();
 }
 
-/* Returns the common name. It is untrusted, so anything but printable ASCII becomes '?'. */
+/* Names in certificates are untrusted, so anything but printable ASCII becomes '?'. */
+static const char *mask_unprintable(char *name)
+{
+    for (char *c = name; *c; c++)
+        if (*c < ' ' || *c > '~')
+            *c = '?';
+    return name;
+}
+
 static const char *get_common_name(X509_NAME *name, char ret[static 64])
 {
     if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0)
         (void)snprintf(ret, 64, "?");
-    for (char *c = ret; *c; c++)
-        if (*c < ' ' || *c > '~')
-            *c = '?';
-    return ret;
+    return mask_unprintable(ret);
+}
+
+/* Returns the first DNS name, or else the common name. Clients ignore that if there is any. */
+static const char *get_server_name(X509 *x, char ret[static 64])
+{
+    GENERAL_NAMES *all = X509_get_ext_d2i(x, NID_subject_alt_name, NULL, NULL);
+    const GENERAL_NAME *first = sk_GENERAL_NAME_value(all, 0);
+
+    (void)get_common_name(X509_get_subject_name(x), ret);
+    if (first && first->type == GEN_DNS)
+        (void)snprintf(ret, 64, "%.*s", ASN1_STRING_length(first->d.dNSName),
+                       (const char *)ASN1_STRING_get0_data(first->d.dNSName));
+    GENERAL_NAMES_free(all);
+    return mask_unprintable(ret);
 }
 
 static const char *format_date(const ASN1_TIME *time, char ret[static 32])
@@ -235,7 +254,7 @@ static bool diagnose_server_cert(const struct handshake *l, const char *peer_nam
 
     if (!x)
         return false;
-    (void)get_common_name(X509_get_subject_name(x), cn);
+    (void)get_server_name(x, cn);
     (void)get_common_name(X509_get_issuer_name(x), issuer);
     describe_cert_problem(x, true, fault);
     if (fault[0])

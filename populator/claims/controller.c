@@ -21,6 +21,7 @@
 #include "claims/status/wrong_api_group.h"
 #include "claims/upkeep/agent_health_checks.h"
 #include "claims/upkeep/autoscaler_guards.h"
+#include "claims/upkeep/bundle_report.h"
 #include "claims/upkeep/bundle_secrets.h"
 #include "claims/upkeep/device_proxies.h"
 #include "claims/upkeep/device_snapshots.h"
@@ -170,7 +171,6 @@ static int open_context(void *context, struct dc_work *work, const void *setting
                         struct dc_err *err)
 {
     struct dc_runtime *rt = dc_work_runtime(work);
-    const struct dc_rpc_tls tls = dc_runtime_tls(rt);
     struct dc_claims *c = context;
 
     c->work = work;
@@ -192,9 +192,9 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     TAILQ_INIT(&c->handover_queries.in_order);
     c->handover_queries.batch_timer.fire = dc_send_handover_queries;
     c->observer.unused_spares = rt->unused_spares = json_object();
+    c->agents = dc_agents_new(rt);
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
-        dc_agents_new(rt->loop, &tls, &c->agents, err) != 0 ||
-        dc_connection_watches_start(c->agents, rt, err) != 0)
+        dc_connection_watches_start(c->agents, err) != 0)
         return -1;
     dc_agents_watch_failures(c->agents, dc_check_agent_soon, c);
     return 0;
@@ -257,15 +257,16 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_upload_reconciler,          &dc_population_reconciler,
     &dc_import_reconciler,          &dc_agent_check_reconciler,
     &dc_front_reconciler,           &dc_bundle_reconciler,
-    &dc_guard_reconciler,           &dc_release_reconciler,
-    &dc_import_health_reconciler,   &dc_upload_health_reconciler,
-    &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
-    &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
-    &dc_front_binding_reconciler,   &dc_restored_claim_reconciler,
-    &dc_view_source_reconciler,     &dc_read_lock_reconciler,
-    &dc_read_fence_reconciler,      &dc_device_content_reconciler,
-    &dc_probe_pod_reconciler,       &dc_reused_volume_reconciler,
-    &dc_replaced_volume_reconciler, &dc_reader_pod_reconciler};
+    &dc_bundle_report_reconciler,   &dc_guard_reconciler,
+    &dc_release_reconciler,         &dc_import_health_reconciler,
+    &dc_upload_health_reconciler,   &dc_released_volume_reconciler,
+    &dc_device_snapshot_reconciler, &dc_device_proxy_reconciler,
+    &dc_wrong_group_reconciler,     &dc_front_binding_reconciler,
+    &dc_restored_claim_reconciler,  &dc_view_source_reconciler,
+    &dc_read_lock_reconciler,       &dc_read_fence_reconciler,
+    &dc_device_content_reconciler,  &dc_probe_pod_reconciler,
+    &dc_reused_volume_reconciler,   &dc_replaced_volume_reconciler,
+    &dc_reader_pod_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

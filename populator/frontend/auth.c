@@ -169,7 +169,9 @@ static bool read_token_location(struct dc_gw_request *r, const json_t *claims)
     return (!dc_json_str(claims, "node") ||
             copy_member(p->node, sizeof p->node, claims, "node")) &&
            (!dc_json_str(claims, "agent") ||
-            copy_member(p->agent, sizeof p->agent, claims, "agent"));
+            copy_member(p->agent, sizeof p->agent, claims, "agent")) &&
+           (!dc_json_str(claims, "agentName") ||
+            copy_member(p->agent_name, sizeof p->agent_name, claims, "agentName"));
 }
 
 /* Verifies a controller token: its signature, its expiry and the Upload that it is for. */

@@ -4,7 +4,7 @@
 add_library(simulation STATIC
     core/admission.c core/cel.c core/eviction.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c
     core/process.c core/rights.c core/rules.c core/schema.c core/server.c core/store.c core/user_data.c core/values.c
-    core/wire.c neighbours/budgets.c neighbours/collector.c neighbours/deployments.c neighbours/fill_target.c
+    core/wire.c neighbours/agent_identity.c neighbours/budgets.c neighbours/collector.c neighbours/deployments.c neighbours/fill_target.c
     neighbours/handovers.c neighbours/kubelet.c neighbours/readers.c neighbours/scheduler.c neighbours/sources.c
     neighbours/stateful_sets.c neighbours/storage.c neighbours/virt_controller.c neighbours/virt_operations.c
     neighbours/virt_webhook.c neighbours/volume_snapshots.c neighbours/volumes.c neighbours/workloads.c)

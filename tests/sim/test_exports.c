@@ -213,7 +213,7 @@ static void stays_with_its_bundle(void)
 {
     sim_create_filled_claim("shop", "disk", "monday");
     sim_create_bundle("vendor");
-    sim_create("{kind: Secret, metadata: {namespace: vendor, name: " DC_AGENT_SECRET "}}");
+    sim_create("{kind: Secret, metadata: {namespace: vendor, name: decant-node-tls-plugin}}");
     const json_t *driver =
         sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER),
                   "{metadata: {annotations: {" DC_ANNOTATION_BUNDLE ": vendor/plugin}}}");

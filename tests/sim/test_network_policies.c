@@ -168,7 +168,7 @@ static void an_old_agent_finishes_its_job_and_gets_no_other(void)
     const unsigned jobs = world.jobs;
     const json_t *next = create_claim("next", create_import("next", URL), "");
 
-    sim_await(reports(next, "too old to apply NetworkPolicies"));
+    sim_await(reports(next, "cannot apply NetworkPolicies"));
     sim_run_for(10 * SIM_MINUTE);
     assert_int_equal(world.jobs, jobs);
     delete_and_await(next);

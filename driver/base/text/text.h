@@ -10,6 +10,12 @@
 #include "base/text/buf.h"
 #include "decant/err.h"
 
+/* Returns `text`, or "" if it is NULL. */
+static inline const char *dc_text(const char *text)
+{
+    return text ? text : "";
+}
+
 bool dc_starts_with(const char *text, const char *start);
 bool dc_ends_with(const char *text, const char *end);
 

@@ -349,8 +349,8 @@ int dc_addresses_check(const struct dc_addresses *a, const char *name,
     if (by->section != SECTION_OWN && has_cluster_policy(a))
         return dc_fail(err, DC_DENIED, 0,
                        "%s resolves to the address %s, which is refused by the cluster's "
-                       "address policy (%s); use another url, or ask the administrator of "
-                       "decant-controller to allow the address",
+                       "address policy (%s); use another url, or ask an administrator to add "
+                       "--bundle-allow-address to decant-controller",
                        name, dc_address_text(to, text), by->text);
     return dc_fail(err, DC_DENIED, 0,
                    "%s resolves to the address %s, which is refused (%s); use another url, "

@@ -556,15 +556,14 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
     DC_AUTO(free_certificate_at)
     struct dc_copy_certificate *certificate = dc_steal(run->entry->last.certificate);
-    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
     struct dc_agent_pod pod;
 
     if (find_second_agent(run, &pod, err) != 0)
         return -1;
-    dc_format_agent_address(&pod, target);
-    if (pod.temporary_pvc_uid)
-        remote.name = cast_away_const(dc_worker_name(pod.temporary_pvc_uid, name));
-    remote.endpoint = target;
+    struct dc_agent_endpoint from = dc_agents_get_endpoint(run->claims->agents, &pod);
+
+    remote.name = from.peer_name;
+    remote.endpoint = from.target;
     if (certificate) {
         remote.ca = certificate->ca;
         remote.certificate = certificate->pair.crt;

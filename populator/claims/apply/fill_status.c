@@ -212,8 +212,7 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
 
 struct dc_fill_stream {
     struct dc_claims *claims;
-    char address[64], worker[DC_UID_SIZE]; /* `worker` is "" for a node agent. */
-    int port;
+    struct dc_agent_endpoint endpoint;
     struct dc_agent_call *call; /* The running call, or NULL. */
     struct dc_loop_timer timer; /* Closes an idle stream. */
     struct dc_entry *first;     /* The list of subscribed entries. */
@@ -223,13 +222,6 @@ struct dc_fill_stream {
 static struct dc_loop *get_loop(const struct dc_fill_stream *s)
 {
     return dc_work_runtime(s->claims->work)->loop;
-}
-
-static struct dc_agent_pod get_stream_pod(const struct dc_fill_stream *s)
-{
-    return (struct dc_agent_pod){.address = s->address,
-                                 .port = s->port,
-                                 .temporary_pvc_uid = s->worker[0] ? s->worker : NULL};
 }
 
 static void stream_free(struct dc_fill_stream *s)
@@ -359,13 +351,12 @@ static void open_stream(struct dc_fill_stream *s)
     Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
     const struct dc_agent_events events = {
         .message = on_update, .done = on_done, .arg = s, .stream = true};
-    const struct dc_agent_pod pod = get_stream_pod(s);
     struct dc_err err = {0};
 
     for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
         e->fill.is_unreported = true;
-    if (dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0, &events, &s->call,
-                       &err) == 0)
+    if (dc_agents_call(s->claims->agents, &s->endpoint, "WatchFills", &all.base, 0, &events,
+                       &s->call, &err) == 0)
         return;
     err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
     fail_all_subscribers(s, &err);
@@ -379,22 +370,14 @@ static void close_idle_stream(struct dc_loop_timer *t)
 
 /* --- For the reconciler --- */
 
-static bool is_stream_of_pod(const struct dc_fill_stream *s, const struct dc_agent_pod *pod)
-{
-    return s->port == pod->port && strcmp(s->address, pod->address) == 0 &&
-           strcmp(s->worker, pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "") == 0;
-}
-
-static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_agent_pod *pod)
+static struct dc_fill_stream *stream_new(struct dc_claims *c,
+                                         const struct dc_agent_endpoint *to)
 {
     struct dc_fill_stream *s = dc_xcalloc(1, sizeof *s);
 
     s->claims = c;
-    s->port = pod->port;
+    s->endpoint = *to;
     s->timer.fire = close_idle_stream;
-    (void)snprintf(s->address, sizeof s->address, "%s", pod->address);
-    (void)snprintf(s->worker, sizeof s->worker, "%s",
-                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
     s->next = c->fill_streams;
     c->fill_streams = s;
     return s;
@@ -416,14 +399,15 @@ static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
 void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod)
 {
+    const struct dc_agent_endpoint to = dc_agent_endpoint_of(dc_work_runtime(c->work), pod);
     struct dc_fill_stream *s = c->fill_streams;
 
-    while (s && !is_stream_of_pod(s, pod))
+    while (s && !dc_is_same_endpoint(&s->endpoint, &to))
         s = s->next;
     if (s && e->fill.stream == s)
         return;
     if (!s)
-        s = stream_new(c, pod);
+        s = stream_new(c, &to);
     dc_fill_stream_leave(e);
     if (!s->first) /* Cancel the idle timeout. */
         dc_loop_timer_disarm(get_loop(s), &s->timer);

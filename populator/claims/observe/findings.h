@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/text/text.h"
 #include "kube/object.h"
 #include "observe/secrets_findings.h"
 #include "plan/plan.h"
@@ -23,12 +24,6 @@ struct dc_fill_stream;
 #define DC_TEXT_SIZE 640
 /* Replaces `*text` with a copy of `value`, truncated if necessary. Returns true. */
 bool dc_text_set(char **text, const char *value);
-
-/* Returns `text`, or "" if it is NULL. */
-static inline const char *dc_text(const char *text)
-{
-    return text ? text : "";
-}
 
 /* How long the result of a probe stays valid. */
 #define DC_PROBE_FRESH_MS 10000u

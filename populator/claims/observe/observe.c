@@ -20,8 +20,8 @@
 #include "observe/growth.h"
 #include "observe/reader.h"
 #include "observe/route_record.h"
-#include "observe/sandbox.h"
 #include "observe/source_writes.h"
+#include "observe/unfit_agents.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
 #include "runtime/source_version.h"
@@ -650,13 +650,6 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
         return;
     }
     s->bundle = dc_get_driver_bundle(view, driver);
-    /*
-     * In worker mode, agents only probe the source and wait for uploads, so any bundle will do.
-     */
-    if (!s->bundle[0] &&
-        (s->temporary_pvc ? dc_writer_is_pod(s->observed.temporary_pvc.route.writer)
-                          : !s->observed.class.direct))
-        s->bundle = dc_choose_any_bundle(view);
 }
 
 static void observe_probe_needs(struct dc_view *view, struct dc_observation *s)
@@ -710,7 +703,7 @@ void dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct
     observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     dc_observe_kept_route(view, e, ret);
     observe_class(view, e, ret, &o->class);
-    const bool avoids_agents = dc_observe_sandbox(view, e, ret);
+    const bool avoids_agents = dc_observe_unfit_agents(view, e, ret);
     observe_source(view, e, ret);
     observe_bundle(view, ret);
     observe_probe_needs(view, ret);
@@ -754,7 +747,7 @@ void dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *aft
 {
     const struct dc_node_requirements any = {.driver = "",
                                              .placement = dc_workload_placement(view),
-                                             .bundle = dc_choose_any_bundle(view),
+                                             .bundle = DC_OWN_AGENTS,
                                              .after = after};
     const json_t *import = dc_view_by_uid(view, DC_KUBE_IMPORT, e->uid);
     struct dc_err why = {0};
@@ -779,6 +772,7 @@ void dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *aft
     /* Wait for agents that are restarting, because workers may be denied other addresses. */
     ret->observed.probe_pod.is_allowed =
         !ret->observed.agents.any_node[0] &&
-        (avoids_agents || dc_count_all_agents(view, false) == 0) && dc_worker_template(view);
+        (avoids_agents || dc_count_agents(view, DC_OWN_AGENTS, DC_ANY_NODE, false) == 0) &&
+        dc_worker_template(view);
     observe_stored_results(view, e, ret);
 }

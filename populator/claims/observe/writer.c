@@ -70,7 +70,8 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
     const char *name = dc_choose_node(view, &needs);
     const json_t *best = dc_view_get(view, DC_KUBE_NODE, NULL, name);
 
-    return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, name)).by[0] == 0
+    return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, s->bundle, name))
+                           .by[0] == 0
                ? name
                : NULL;
 }
@@ -93,7 +94,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     w->nothing_stored =
         dc_is_nothing_stored(&s->observed.fill, earlier_attempts_wrote_nothing(s));
     w->unreachable = s->observed.temporary_pvc.route.writer == DC_WRITER_AGENT &&
-                     dc_agent_is_unreachable(view, w->node);
+                     dc_agent_is_unreachable(view, s->bundle, w->node);
     w->has_other_node = dc_find_healthy_node(view, s) != NULL;
 }
 

@@ -68,7 +68,8 @@ struct dc_obs_class {
     bool per_tenant; /* PVs must be provisioned for a PVC in the user's namespace. */
     bool direct;     /* Agents may call the driver. Otherwise worker pods write. */
     bool listed;     /* An administrator has chosen direct mode, which rules out a fallback. */
-    bool lacks_sandbox; /* `direct` is false only because the agent has no sandbox. */
+    /* `direct` is false only because the agent lacks a sandbox or a feature. */
+    bool has_unfit_agent;
     /*
      * The PV must be provisioned under a new PVC name, because with the usual name it could get
      * the same storage as an earlier attempt.

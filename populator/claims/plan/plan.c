@@ -71,7 +71,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
     }
     ret->permit = dc_judge_attempt(dc_attempt_of(o));
     plan_await_history(o, ret);
-    plan_explain_missing_sandbox(o, ret);
+    plan_explain_unfit_agent(o, ret);
     plan_add_placement_hint(o, ret);
     plan_await_quota(o, ret);
     plan_share_worker(o, ret);

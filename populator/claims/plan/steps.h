@@ -45,8 +45,8 @@ plan_step plan_validate;         /* There is no temporary PVC yet. */
 
 /* --- Choosing the route --- */
 
-/* Amends the report of `a` if an agent without a sandbox is the reason for it. */
-void plan_explain_missing_sandbox(const struct dc_observed *o, struct dc_action *a);
+/* Amends the report of `a` if an agent that lacks a sandbox or a feature is the reason for it. */
+void plan_explain_unfit_agent(const struct dc_observed *o, struct dc_action *a);
 /* Reports why Decant cannot populate the PVC in its StorageClass, if that is so. */
 plan_step plan_refuse_route;
 struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy);

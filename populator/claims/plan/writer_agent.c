@@ -63,33 +63,33 @@ static bool is_secret_missing(const struct dc_observed *o)
            (!o->class.direct || s->tries >= TRIES);
 }
 
-static bool has_fill_lacked_sandbox(const struct dc_observed *o)
+static bool has_agent_refused_fill(const struct dc_observed *o)
 {
     return o->fill.state == DC_FILL_FAILED && o->fill.cause.problem == DC_PROBLEM_NEEDS_WORKER;
 }
 
-void plan_explain_missing_sandbox(const struct dc_observed *o, struct dc_action *a)
+void plan_explain_unfit_agent(const struct dc_observed *o, struct dc_action *a)
 {
     const bool was_refused =
-        has_fill_lacked_sandbox(o) || o->probe.cause.problem == DC_PROBLEM_NEEDS_WORKER;
+        has_agent_refused_fill(o) || o->probe.cause.problem == DC_PROBLEM_NEEDS_WORKER;
 
-    if (o->class.lacks_sandbox && a->kind == DC_ACT_CREATE_TEMPORARY_PVC &&
+    if (o->class.has_unfit_agent && a->kind == DC_ACT_CREATE_TEMPORARY_PVC &&
         dc_writer_is_pod(a->route.writer))
-        plan_report(a, a->report.phase, DC_EVENT_WARNING, "DirectModeFailed",
-                    "the decant-node agent cannot sandbox untrusted data, so a worker pod "
-                    "populates the volume");
-    else if (was_refused && a->report.error && !o->worker.has_template)
         plan_report(
-            a, a->report.phase, DC_EVENT_WARNING, "WorkerTemplateMissing",
-            "the decant-node agent cannot sandbox untrusted data, and there is no "
-            "PodTemplate decant-worker for a worker pod: apply deploy/worker (Helm: set "
-            "worker.enabled=true)");
+            a, a->report.phase, DC_EVENT_WARNING, "DirectModeFailed",
+            "the decant-node agent lacks a sandbox or a feature that this PVC needs, so "
+            "a worker pod populates the volume");
+    else if (was_refused && a->report.error && !o->worker.has_template)
+        plan_report(a, a->report.phase, DC_EVENT_WARNING, "WorkerTemplateMissing",
+                    "%.300s; apply deploy/worker (Helm: set "
+                    "worker.enabled=true)",
+                    has_agent_refused_fill(o) ? o->fill.message : o->probe.message);
 }
 
 static bool fall_back(const struct dc_observed *o, struct dc_action *a)
 {
     /* This applies even if an administrator has chosen direct mode. */
-    if (has_fill_lacked_sandbox(o) && o->worker.has_template) {
+    if (has_agent_refused_fill(o) && o->worker.has_template) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
                     "starting over with another volume after this error on node %s: %.400s",
                     o->temporary_pvc.node, o->fill.message);

@@ -237,10 +237,7 @@ void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_an
     struct dc_err err = {0};
 
     json_decref(dc_steal(p->backup));
-    if (!r && answer->err.kind == DC_UNSUPPORTED)
-        (void)dc_fail(&err, DC_UNAVAILABLE, 0,
-                      "finish the upgrade of the decant-node DaemonSet");
-    else if (!r)
+    if (!r)
         err = answer->err;
     else if (r->obstacle[0])
         (void)dc_fail(&err, DC_PRECONDITION, 0, "%s", r->obstacle);

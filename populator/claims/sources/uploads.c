@@ -43,6 +43,7 @@ struct dc_upload_target {
     char node[256];    /* "" if no node has been chosen yet. */
     /* The agent's address. "" for a worker pod, or if it is unknown. */
     char agent[DC_AGENT_TARGET_SIZE];
+    char agent_name[DC_AGENT_NAME_SIZE]; /* In the certificate of that agent. */
 };
 
 /* The in-memory state of one Upload. */
@@ -86,7 +87,8 @@ static void set_target(struct upload_state *u, const struct dc_upload_target *p)
 {
     bool there = strcmp(p->node, u->target.node) == 0 && p->pod == u->target.pod;
 
-    if (there && (!p->agent[0] || strcmp(p->agent, u->target.agent) == 0))
+    if (there && (!p->agent[0] || (strcmp(p->agent, u->target.agent) == 0 &&
+                                   strcmp(p->agent_name, u->target.agent_name) == 0)))
         return;
     u->target = *p;
     u->moves++;
@@ -154,8 +156,8 @@ static bool accepts_upload(const struct dc_fill_findings *f, const struct dc_obs
                                              : runs || f->state == DC_FILL_FAILED);
 }
 
-static void find_target(struct dc_view *view, const struct dc_observation *s,
-                        struct dc_upload_target *ret)
+static void find_target(const struct dc_claims *c, struct dc_view *view,
+                        const struct dc_observation *s, struct dc_upload_target *ret)
 {
     const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
     const struct dc_obs_second_agent *l = &s->observed.second_agent;
@@ -170,8 +172,12 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
                                      .awaits_worker_pod = passing};
     (void)snprintf(ret->node, sizeof ret->node, "%s",
                    passing ? l->node : dc_get_writer_node(&s->observed));
-    if (ret->node[0] && !ret->pod && dc_find_agent_on_node(view, s->bundle, ret->node, &pod))
-        dc_format_agent_address(&pod, ret->agent);
+    if (!ret->node[0] || ret->pod || !dc_find_agent_on_node(view, s->bundle, ret->node, &pod))
+        return;
+    const struct dc_agent_endpoint agent = dc_agents_get_endpoint(c->agents, &pod);
+
+    memcpy(ret->agent, agent.target, sizeof ret->agent);
+    memcpy(ret->agent_name, agent.peer_name, sizeof ret->agent_name);
 }
 
 void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
@@ -202,7 +208,7 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         u->due_ms = view->now_ms + FIRST_MS;
     u->claim_is_deleted = false;
     u->failed = report->phase == DC_PHASE_Failed;
-    find_target(view, s, &target);
+    find_target(c, view, s, &target);
     set_target(u, &target);
     if (ready)
         (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->temporary_pvc.uid);
@@ -270,10 +276,11 @@ static int make_token(const struct dc_view *view, const json_t *upload,
     /* Without a node in the token, the gateway uses the Upload's status. */
     bool passing = u->target.awaits_worker_pod;
     dc_autojson json_t *claims =
-        json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
+        json_pack("{ss so ss ss* ss* ss* sI sI}", "use", "upload", "upload",
                   json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
                   u->fill_id, "node", passing ? NULL : u->target.node, "agent",
-                  passing || !u->target.agent[0] ? NULL : u->target.agent, "expires",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent, "agentName",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent_name, "expires",
                   (json_int_t)expires, "capacity", (json_int_t)u->target.capacity);
     dc_autofree char *text = claims ? dc_json_text(claims) : NULL;
     const char *crt, *key;
@@ -383,10 +390,11 @@ static void write_status(const struct dc_view *view, const json_t *upload,
 {
     char name[NAME_SIZE];
 
-    dc_set_status(out, json_pack("{so* ss* ss ss sI}", "url",
+    dc_set_status(out, json_pack("{so* ss* ss ss ss* sI}", "url",
                                  u->ready ? make_url(view, upload) : NULL, "tokenSecret",
                                  u->ready ? get_secret_name(upload, name) : NULL, "node",
-                                 u->target.node, "agent", u->target.agent, "capacity",
+                                 u->target.node, "agent", u->target.agent, "agentName",
+                                 u->target.agent[0] ? u->target.agent_name : NULL, "capacity",
                                  (json_int_t)u->target.capacity));
     out->is_failing = u->failed;
     dc_set_condition(out, view, upload, "Ready", u->ready, u->reason, dc_text(u->message));

@@ -5,6 +5,7 @@
  */
 #include "claims/status/outages.h"
 
+#include "claims/upkeep/agent_health_checks.h"
 #include "runtime/process/runtime.h"
 
 static bool has_ready_gateway(struct dc_view *view)
@@ -34,8 +35,11 @@ void dc_count_outages(const struct dc_claims *c, size_t ret[DC_OUTAGES])
 
     if (!dc_work_is_active(c->work))
         return;
-    ret[DC_OUTAGE_AGENT] = json_object_size(dc_caches_unreachable_nodes(view.caches));
-    ret[DC_OUTAGE_SANDBOX] = json_object_size(dc_caches_unsandboxed_nodes(view.caches));
+    ret[DC_OUTAGE_AGENT] = ret[DC_OUTAGE_SANDBOX] = 0;
+    for (const struct dc_agent_health *h = NULL; (h = dc_next_agent_health(c, h));) {
+        ret[DC_OUTAGE_AGENT] += h->is_unreachable;
+        ret[DC_OUTAGE_SANDBOX] += h->lacks_sandbox;
+    }
     ret[DC_OUTAGE_GATEWAY] = view.config->upload_url && !has_ready_gateway(&view);
     ret[DC_OUTAGE_NAMESPACE] = lacks_volumes_namespace(&view);
     if (!certs)

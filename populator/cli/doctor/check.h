@@ -66,6 +66,7 @@ enum cli_object {
     CLI_NS_SYSTEM,
     CLI_NS_VOLUMES,
     CLI_LEASE,
+    CLI_BUNDLES_LEASE,
     CLI_CLUSTER_LEASE,   /* Its holder is the namespace of the installation that serves. */
     CLI_WORKER_TEMPLATE, /* The PodTemplate for worker pods. */
     CLI_SECRET_CONTROLLER,
@@ -218,6 +219,7 @@ bool cli_check_response(const struct cli_api_call *q, const char *topic, const c
 const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
 /* Return a new array of the values of a command-line option in the Deployment's containers. */
 json_t *cli_option_values(const json_t *deployment, const char *option);
+json_t *cli_pod_option_values(const json_t *pod_spec, const char *option);
 bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
 bool cli_is_installed_by_helm(const struct cli_observation *s);
 /*

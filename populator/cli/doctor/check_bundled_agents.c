@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cli/doctor/check_bundled_agents.c - checks the node agents that are bundled with CSI drivers.
+ *
+ * Such a pod is ready even if its agent cannot start, so only the controller's report shows
+ * that the agents work.
  */
 #include <string.h>
+#include <strings.h>
 
+#include "base/num.h"
+#include "base/text/text.h"
 #include "cli/doctor/check.h"
 #include "kube/object.h"
 #include "runtime/storage/bundle.h"
 
 #define TOPIC "bundles"
-#define PAGE  "see deploy/docs/tasks/embedding.md"
+#define PAGE  "see deploy/docs/reference/bundles.md"
 
-static void check_bundle(const json_t *driver, const json_t *pods, struct cli_findings *f)
+/* Reports the bundle's pods that cannot work, and returns how many are ready. */
+static size_t check_pods(const json_t *driver, const json_t *pods, struct cli_findings *f)
 {
     const char *bundle = dc_driver_bundle(driver);
     char of_pod[DC_BUNDLE_SIZE];
@@ -37,26 +44,129 @@ static void check_bundle(const json_t *driver, const json_t *pods, struct cli_fi
                         "driver %s references bundle %s, but no pod in that namespace has the "
                         "label " DC_LABEL_BUNDLE "=%s",
                         dc_name(driver), bundle, strchr(bundle, '/') + 1);
-    else if (ready > 0)
+    return ready;
+}
+
+static void check_responses(const json_t *driver, const json_t *report, size_t ready,
+                            struct cli_findings *f)
+{
+    const char *bundle = dc_driver_bundle(driver);
+    const size_t responding = (size_t)dc_json_int(report, "responding");
+    const json_t *version;
+    size_t i;
+
+    if (dc_json_int(report, "silent") > 0)
+        cli_add_finding(
+            f, CLI_WRONG, TOPIC, "read the log of the container decant-node in that pod",
+            "driver %s: only %zu of %zu agents of bundle %s respond: %s", dc_name(driver),
+            responding, ready, bundle, dc_json_text_or_empty(report, "problem"));
+    else if (responding < ready)
+        cli_add_finding(
+            f, CLI_NOTE, TOPIC, "run this command again in a minute",
+            "driver %s: the controller has checked only %zu of %zu agents of bundle %s",
+            dc_name(driver), responding, ready, bundle);
+    else
         cli_add_finding(f, CLI_OK, TOPIC, NULL,
-                        "driver %s: %zu of %zu pods of bundle %s are ready", dc_name(driver),
-                        ready, n, bundle);
+                        "driver %s: %zu of %zu agents of bundle %s respond", dc_name(driver),
+                        ready, ready, bundle);
+    json_array_foreach (dc_json_at(report, "versions"), i, version)
+        if (json_string_length(version) == 0)
+            cli_add_finding(
+                f, CLI_NOTE, TOPIC, PAGE,
+                "bundle %s has agents of version 0.6.0 or earlier, so worker pods do "
+                "some of their work",
+                bundle);
+}
+
+static void check_bundle(const struct cli_observation *s, const json_t *driver,
+                         struct cli_findings *f)
+{
+    const struct cli_api_call *lease = &s->object[CLI_BUNDLES_LEASE];
+    const char *text = lease->answer == DC_KUBE_DONE
+                           ? dc_json_annotation_or_empty(lease->body, DC_ANNOTATION_AGENTS)
+                           : "";
+    dc_autojson json_t *reports = json_loads(text, 0, NULL);
+    const size_t ready = check_pods(driver, s->list[CLI_BUNDLE_PODS].body, f);
+
+    if (ready > 0 && (lease->answer == DC_KUBE_NOT_FOUND ||
+                      cli_check_response(lease, TOPIC, "Lease " DC_BUNDLES_LEASE, "", f)))
+        check_responses(driver, json_object_get(reports, dc_driver_bundle(driver)), ready, f);
+}
+
+/* --- The platform's policy --- */
+
+static bool has_option(const json_t *pod_spec, const char *option)
+{
+    dc_autojson json_t *values = cli_pod_option_values(pod_spec, option);
+
+    return json_array_size(values) > 0;
+}
+
+static bool has_variable(const json_t *pod_spec, const char *name)
+{
+    const json_t *container, *variable;
+    size_t i, k;
+
+    json_array_foreach (dc_json_at(pod_spec, "containers"), i, container)
+        json_array_foreach (dc_json_at(container, "env"), k, variable)
+            if (strcasecmp(dc_json_text_or_empty(variable, "name"), name) == 0)
+                return true;
+    return false;
+}
+
+/* Returns whether Decant's own agents or its worker pods have a setting. */
+static bool is_used_by_platform(const struct cli_observation *s,
+                                bool (*has)(const json_t *pod_spec, const char *name),
+                                const char *name)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (s->list[CLI_PODS].body, i, pod)
+        if (strcmp(dc_text(dc_json_label(pod, "app.kubernetes.io/name")), "decant-node") == 0 &&
+            has(dc_json_at(pod, "spec"), name))
+            return true;
+    return has(dc_json_at(s->object[CLI_WORKER_TEMPLATE].body, "template.spec"), name);
+}
+
+/* The chart derives the controller's settings from the others, but kustomize cannot. */
+static void check_policy(const struct cli_observation *s, struct cli_findings *f)
+{
+    static const struct {
+        bool (*has)(const json_t *pod_spec, const char *name);
+        const char *of_agents, *of_controller;
+    } settings[] = {{has_option, "--deny-address", "--bundle-deny-address"},
+                    {has_variable, "HTTP_PROXY", "BUNDLE_HTTP_PROXY"},
+                    {has_variable, "HTTPS_PROXY", "BUNDLE_HTTPS_PROXY"}};
+    const json_t *controller = dc_json_at(s->object[CLI_DEPLOYMENT].body, "spec.template.spec");
+
+    for (size_t i = 0; controller && i < DC_LEN(settings); i++)
+        if (is_used_by_platform(s, settings[i].has, settings[i].of_agents) &&
+            !settings[i].has(controller, settings[i].of_controller))
+            cli_add_finding(
+                f, CLI_WRONG, TOPIC, PAGE,
+                "%s does not apply to bundled agents, because the controller has no %s",
+                settings[i].of_agents, settings[i].of_controller);
 }
 
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f)
 {
     const json_t *driver;
+    bool has_bundle = false;
     size_t i;
 
     json_array_foreach (s->list[CLI_DRIVERS].body, i, driver) {
         if (!dc_json_annotation(driver, DC_ANNOTATION_BUNDLE))
             continue;
+        has_bundle = true;
         if (!dc_driver_bundle(driver)[0])
             cli_add_finding(f, CLI_WRONG, TOPIC, PAGE,
                             "driver %s: annotation " DC_ANNOTATION_BUNDLE
                             " is not NAMESPACE/NAME",
                             dc_name(driver));
         else if (cli_check_response(&s->list[CLI_BUNDLE_PODS], TOPIC, "pods of bundles", "", f))
-            check_bundle(driver, s->list[CLI_BUNDLE_PODS].body, f);
+            check_bundle(s, driver, f);
     }
+    if (has_bundle)
+        check_policy(s, f);
 }

@@ -68,17 +68,22 @@ static void add_values(const json_t *words, const char *option, json_t *ret)
     }
 }
 
-json_t *cli_option_values(const json_t *deployment, const char *option)
+json_t *cli_pod_option_values(const json_t *pod_spec, const char *option)
 {
     json_t *values = json_array();
     const json_t *container;
     size_t i;
 
-    json_array_foreach (dc_json_at(deployment, "spec.template.spec.containers"), i, container) {
+    json_array_foreach (dc_json_at(pod_spec, "containers"), i, container) {
         add_values(json_object_get(container, "command"), option, values);
         add_values(json_object_get(container, "args"), option, values);
     }
     return values;
+}
+
+json_t *cli_option_values(const json_t *deployment, const char *option)
+{
+    return cli_pod_option_values(dc_json_at(deployment, "spec.template.spec"), option);
 }
 
 bool cli_is_feature_disabled(const json_t *deployment, const char *feature)

@@ -21,6 +21,7 @@
 #include "cli/doctor/support/bundle.h"
 #include "kube/yaml_parse.h"
 #include "runtime/names.h"
+#include "runtime/storage/bundle.h"
 #include "runtime/process/other_installation.h"
 
 #define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
@@ -48,6 +49,7 @@ static void fetch_objects(struct cli_session *session, struct cli_observation *s
         [CLI_NS_SYSTEM] = {DC_KUBE_NAMESPACE, NULL, s->ns, NULL},
         [CLI_NS_VOLUMES] = {DC_KUBE_NAMESPACE, NULL, s->volumes_ns, NULL},
         [CLI_LEASE] = {DC_KUBE_LEASE, s->ns, "decant-controller", NULL},
+        [CLI_BUNDLES_LEASE] = {DC_KUBE_LEASE, s->ns, DC_BUNDLES_LEASE, NULL},
         [CLI_CLUSTER_LEASE] = {DC_KUBE_LEASE, DC_CLUSTER_LEASE_NS, DC_CLUSTER_LEASE_NAME, NULL},
         [CLI_SECRET_CONTROLLER] = {DC_KUBE_SECRET, s->ns, "decant-controller-tls", NULL},
         [CLI_SECRET_NODE] = {DC_KUBE_SECRET, s->ns, "decant-node-tls", NULL},

@@ -272,7 +272,6 @@ static int open_context(void *context, struct dc_work *work, const void *setting
                         struct dc_err *err)
 {
     struct dc_runtime *rt = dc_work_runtime(work);
-    const struct dc_rpc_tls tls = dc_runtime_tls(rt);
     struct dc_ex_context *c = context;
 
     c->work = work;
@@ -292,9 +291,8 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &unreadable, &c->unreadable, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;
-    if (dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
-        return -1;
-    return dc_connection_watches_start(c->agents, rt, err);
+    c->agents = dc_agents_new(rt);
+    return dc_connection_watches_start(c->agents, err);
 }
 
 static void close_context(void *context)

@@ -14,6 +14,7 @@
 
 #include "base/crypto/pem.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 
@@ -117,12 +118,11 @@ bool dc_cert_has_names(const char *crt, const char *names)
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(crt);
     DC_AUTO(names_free_at)
     GENERAL_NAMES *all = x ? X509_get_ext_d2i(x, NID_subject_alt_name, NULL, NULL) : NULL;
-    dc_autofree char *left = strdup(names);
+    dc_autofree char *left = dc_xstrdup(names);
     char *rest = left;
-    bool has = all && left;
+    bool has = all != NULL;
 
-    for (const char *name = left ? strsep(&rest, ",") : NULL; name && has;
-         name = strsep(&rest, ","))
+    for (const char *name = strsep(&rest, ","); name && has; name = strsep(&rest, ","))
         has = has_name(all, name);
     ERR_clear_error();
     return has;

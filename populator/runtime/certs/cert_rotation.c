@@ -2,19 +2,24 @@
 /* runtime/certs/cert_rotation.c - chooses and applies the steps of certificate rotation. */
 #include "runtime/certs/cert_rotation.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/time/duration.h"
 #include "decant/cleanup.h"
+#include "runtime/storage/bundle.h"
 
 /*
  * kubelet normally updates a mounted Secret within about two minutes. This allows for slow
  * nodes.
  */
 #define SETTLE_MAX_S 3600
+/* How long agents may keep the generic name, whose key others hold, after it was replaced. */
+#define RENAME_MAX_S 300
 /* Tolerated clock skew between controllers. */
 #define CLOCK_SKEW_S 300
 
@@ -23,13 +28,17 @@
 /* With a shorter lifetime, certificates would be renewed faster than agents can reload them. */
 #define LIFE_MIN_S 12
 
-/* The name and purpose of each certificate. rpc/creds.c checks peers for these names. */
+/*
+ * The common name and purpose of each certificate. rpc/creds.c checks clients for these names.
+ * A controller of 0.6.0 gives the agents' certificate to all bundles, but first replaces one
+ * whose common name is not the generic one.
+ */
 static const struct {
     const char *name;
     bool server;
 } wanted[DC_LEAVES] = {
     [DC_LEAF_CONTROLLER] = {"decant-controller", false},
-    [DC_LEAF_NODE] = {"decant-node", true},
+    [DC_LEAF_NODE] = {"decant-agent", true},
     [DC_LEAF_GATEWAY] = {"decant-gateway", false},
     [DC_LEAF_PUBLIC] = {"decant-upload", true},
     [DC_LEAF_METRICS] = {"decant-metrics", true},
@@ -129,6 +138,14 @@ char *dc_rotation_bundle(const struct dc_rotation *r)
     return dc_buf_steal(&all);
 }
 
+/* Return the subject alternative names that a leaf needs, or NULL for its common name. */
+static const char *get_names(const struct dc_rotation *r, enum dc_leaf i)
+{
+    if (i == DC_LEAF_NODE)
+        return r->bundle_names ? r->bundle_names : "DNS:" DC_OWN_AGENT_NAME;
+    return i == DC_LEAF_PUBLIC ? r->public_names : NULL;
+}
+
 /* Return when a leaf certificate must be reissued, or 0 for immediately. */
 static int64_t get_leaf_renewal_time_s(const struct dc_rotation *r, enum dc_leaf i,
                                        const struct dc_lifetimes *lifetimes,
@@ -146,9 +163,7 @@ static int64_t get_leaf_renewal_time_s(const struct dc_rotation *r, enum dc_leaf
     if (strcmp(f.name, wanted[i].name) != 0 || !(wanted[i].server ? f.server : f.client) ||
         !has || !bundle || strcmp(has, bundle) != 0)
         return 0;
-    /* Reissue the gateway's certificate if its host name has changed. */
-    if (i == DC_LEAF_PUBLIC && r->public_names &&
-        !dc_cert_has_names(pair->crt, r->public_names))
+    if (get_names(r, i) && !dc_cert_has_names(pair->crt, get_names(r, i)))
         return 0;
     /*
      * Without a plausible write time we cannot tell when the Secret has propagated, so write it
@@ -262,6 +277,49 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
     return DC_ROTATION_REST;
 }
 
+enum dc_rotation_step dc_rotation_next_for_bundle(const struct dc_rotation *r,
+                                                  const struct dc_lifetimes *lifetimes,
+                                                  int64_t now_s)
+{
+    struct dc_cert_facts ca;
+
+    if (!must_issue_leaf(r, DC_LEAF_NODE))
+        return DC_ROTATION_REST;
+    if (!is_usable_ca(&r->ca.now, now_s, &ca))
+        return DC_ROTATION_STUCK;
+    return get_leaf_renewal_time_s(r, DC_LEAF_NODE, lifetimes, &ca, now_s) <= now_s
+               ? DC_ROTATION_LEAF_NODE
+               : DC_ROTATION_REST;
+}
+
+/* --- The generic name of agents --- */
+
+static int64_t get_rename_end_s(int64_t renamed_s, const struct dc_lifetimes *lifetimes)
+{
+    return renamed_s + (int64_t)DC_MIN(dc_rotation_settle_s(lifetimes), RENAME_MAX_S);
+}
+
+int64_t dc_rotation_generic_name_until_s(const struct dc_rotation *r, const char *name,
+                                         const struct dc_lifetimes *lifetimes)
+{
+    const char *crt = r->leaf[DC_LEAF_NODE].pair.crt;
+    char wanted_name[sizeof "DNS:" + DC_AGENT_NAME_SIZE];
+
+    (void)snprintf(wanted_name, sizeof wanted_name, "DNS:%s", name);
+    if (crt && !dc_cert_has_names(crt, wanted_name))
+        return INT64_MAX;
+    return get_rename_end_s(r->leaf[DC_LEAF_NODE].renamed_s, lifetimes);
+}
+
+static bool has_generic_common_name(const char *crt)
+{
+    struct dc_cert_facts f;
+
+    return dc_cert_inspect(crt, NULL, &f) && strcmp(f.name, DC_GENERIC_AGENT_NAME) == 0;
+}
+
+/* --- Applying a step --- */
+
 /*
  * Create a CA in place of a missing or unusable one. The old certificate stays in the trust
  * bundle if it is still valid.
@@ -308,13 +366,23 @@ static void switch_to_next_ca(struct dc_rotation *r)
 static int issue_leaf(struct dc_rotation *r, enum dc_leaf i,
                       const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err)
 {
+    const int64_t renamed_s = i == DC_LEAF_NODE && has_generic_common_name(r->leaf[i].pair.crt)
+                                  ? now_s
+                                  : r->leaf[i].renamed_s;
+    /* The gateway's --agent finds Decant's own agents by DNS, and expects the generic name. */
+    const bool adds_generic_name =
+        i == DC_LEAF_NODE &&
+        (!r->bundle_names || now_s < get_rename_end_s(renamed_s, lifetimes));
+    dc_autofree char *names =
+        adds_generic_name ? dc_xasprintf("%s,DNS:" DC_GENERIC_AGENT_NAME, get_names(r, i))
+                          : NULL;
     const struct dc_leaf_spec spec = {wanted[i].name, wanted[i].server, lifetimes->leaf_s,
-                                      i == DC_LEAF_PUBLIC ? r->public_names : NULL};
+                                      names ? names : get_names(r, i)};
     dc_autofree char *bundle = dc_rotation_bundle(r);
     struct dc_key_pair fresh = {0};
 
     if (!bundle)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificates of the authorities");
+        return dc_fail(err, DC_BAD_INPUT, 0, "the CA certificates are too large");
     if (dc_ca_issue(&r->ca.now, &spec, now_s, &fresh, err) != 0)
         return dc_wrap(err, "certificate of %s", spec.name);
     dc_key_pair_done(&r->leaf[i].pair);
@@ -322,6 +390,7 @@ static int issue_leaf(struct dc_rotation *r, enum dc_leaf i,
     r->leaf[i].pair = fresh;
     r->leaf[i].bundle = dc_steal(bundle);
     r->leaf[i].written_s = now_s;
+    r->leaf[i].renamed_s = renamed_s;
     r->leaf[i].owner = DC_OWNER_US;
     return 0;
 }

@@ -53,9 +53,13 @@ struct dc_rotation {
         struct dc_key_pair pair;
         char *bundle;
         int64_t written_s; /* When the Secret was written, or 0 if unknown. */
+        /* When an agents' certificate replaced one with only the generic name, or 0. */
+        int64_t renamed_s;
     } leaf[DC_LEAVES];
     /* Subject alternative names of the gateway's public certificate; borrowed. */
     const char *public_names;
+    /* The same if DC_LEAF_NODE is the certificate of a bundle. NULL for Decant's own agents. */
+    const char *bundle_names;
     bool needs_metrics_leaf;
 };
 /* Wipe the keys, free all strings and zero the struct. */
@@ -73,9 +77,7 @@ int dc_lifetimes_parse(const char *leaf, const char *ca, struct dc_lifetimes *re
 /* Return the time to allow for a changed Secret to reach all its users. */
 uint64_t dc_rotation_settle_s(const struct dc_lifetimes *lifetimes);
 
-/*
- * Return the PEM bundle of all trusted CAs, which the caller frees, or NULL if out of memory.
- */
+/* Return the PEM bundle of all trusted CAs, which the caller frees, or NULL if there is none. */
 char *dc_rotation_bundle(const struct dc_rotation *r);
 
 enum dc_rotation_step {
@@ -109,3 +111,19 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
 int dc_rotation_apply_step(struct dc_rotation *r, enum dc_rotation_step step,
                            const struct dc_lifetimes *lifetimes, int64_t now_s,
                            struct dc_err *err);
+
+/*
+ * Return the step for a bundle, whose Secret is in leaf[DC_LEAF_NODE]: DC_ROTATION_LEAF_NODE,
+ * DC_ROTATION_REST, or DC_ROTATION_STUCK without a usable CA.
+ */
+enum dc_rotation_step dc_rotation_next_for_bundle(const struct dc_rotation *r,
+                                                  const struct dc_lifetimes *lifetimes,
+                                                  int64_t now_s);
+
+/*
+ * Return until when the agents that mount leaf[DC_LEAF_NODE] can be expected to have only the
+ * generic name instead of `name`: forever if the certificate lacks `name`, and otherwise until
+ * kubelet has delivered the first one that has it.
+ */
+int64_t dc_rotation_generic_name_until_s(const struct dc_rotation *r, const char *name,
+                                         const struct dc_lifetimes *lifetimes);

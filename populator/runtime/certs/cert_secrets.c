@@ -3,10 +3,9 @@
 #include "runtime/certs/cert_secrets.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/base64.h"
 #include "runtime/names.h"
 
@@ -17,6 +16,8 @@
  * has had time to propagate.
  */
 #define ANNOTATION_WRITTEN DC_PREFIX "written"
+/* Annotation with `renamed_s` of struct dc_rotation. */
+#define ANNOTATION_RENAMED DC_PREFIX "renamed"
 
 /* --- Reading --- */
 
@@ -39,6 +40,16 @@ static void decode_member(const json_t *object, const char *key, char **ret)
         *ret = text;
 }
 
+static int64_t read_time(const json_t *object, const char *annotation)
+{
+    uint64_t time_s;
+
+    return dc_parse_u64(dc_json_annotation_or_empty(object, annotation), &time_s) &&
+                   time_s <= UINT32_MAX
+               ? (int64_t)time_s
+               : 0;
+}
+
 void dc_secret_read_ca(struct dc_rotation *r, const json_t *object)
 {
     r->ca.owner = get_secret_owner(object);
@@ -53,13 +64,12 @@ void dc_secret_read_ca(struct dc_rotation *r, const json_t *object)
 
 void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *object)
 {
-    const char *written = dc_json_annotation(object, ANNOTATION_WRITTEN);
-
     r->leaf[i].owner = get_secret_owner(object);
     decode_member(object, "ca.crt", &r->leaf[i].bundle);
     decode_member(object, "tls.crt", &r->leaf[i].pair.crt);
     decode_member(object, "tls.key", &r->leaf[i].pair.key);
-    r->leaf[i].written_s = written ? strtoll(written, NULL, 10) : 0;
+    r->leaf[i].written_s = read_time(object, ANNOTATION_WRITTEN);
+    r->leaf[i].renamed_s = read_time(object, ANNOTATION_RENAMED);
 }
 
 /* --- Writing --- */
@@ -76,10 +86,11 @@ json_t *dc_make_ca_secret(const struct dc_rotation *r)
 
 json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i)
 {
-    char written[24];
-
-    (void)snprintf(written, sizeof written, "%" PRId64, r->leaf[i].written_s);
-    json_t *metadata = json_pack("{s{ss}}", "annotations", ANNOTATION_WRITTEN, written);
+    const int64_t renamed_s = r->leaf[i].renamed_s;
+    json_t *metadata =
+        json_pack("{s{so so*}}", "annotations", ANNOTATION_WRITTEN,
+                  json_sprintf("%" PRId64, r->leaf[i].written_s), ANNOTATION_RENAMED,
+                  renamed_s ? json_sprintf("%" PRId64, renamed_s) : NULL);
     json_t *data = json_pack("{ss ss ss}", "ca.crt", r->leaf[i].bundle, "tls.crt",
                              r->leaf[i].pair.crt, "tls.key", r->leaf[i].pair.key);
 
@@ -87,43 +98,33 @@ json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i)
                      "kubernetes.io/tls", "metadata", metadata, "stringData", data);
 }
 
-/*
- * Set metadata[key] to a copy of `theirs`, overridden by `ours`. Returns -1 if out of memory.
- */
-static int merge_metadata(json_t *metadata, const char *key, const json_t *theirs, json_t *ours)
+/* Return a copy of `theirs`, overridden by `ours`. Either may be NULL. */
+static json_t *merge_maps(const json_t *theirs, json_t *ours)
 {
-    json_t *all = theirs ? json_deep_copy(theirs) : json_object();
-    int rc = all ? 0 : -1;
+    json_t *all = json_is_object(theirs) ? json_deep_copy(theirs) : json_object();
 
-    if (rc == 0 && ours)
-        rc = json_object_update(all, ours);
-    return rc == 0 ? json_object_set_new(metadata, key, all) : (json_decref(all), -1);
+    (void)json_object_update(all, ours);
+    return all;
 }
 
-int dc_secret_set_metadata(json_t *body, const char *ns, const char *name,
-                           const json_t *current)
+void dc_secret_set_metadata(json_t *body, const char *ns, const char *name,
+                            const json_t *current)
 {
     const json_t *was = json_object_get(current, "metadata");
     const char *type = dc_json_str(current, "type");
     dc_autojson json_t *labels =
         json_pack("{s:s, s:s, s:s}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP,
                   "true", "app.kubernetes.io/part-of", "decant");
-    json_t *annotations = json_object_get(json_object_get(body, "metadata"), "annotations");
-    json_t *metadata = json_pack("{s:s, s:s, s:s*}", "name", name, "namespace", ns,
-                                 "resourceVersion", dc_json_str(was, "resourceVersion"));
+    json_t *annotations = dc_json_at(body, "metadata.annotations");
 
-    if (!labels || !metadata ||
-        merge_metadata(metadata, "labels", json_object_get(was, "labels"), labels) != 0 ||
-        merge_metadata(metadata, "annotations", json_object_get(was, "annotations"),
-                       annotations) != 0) {
-        json_decref(metadata);
-        return -1;
-    }
-    if (type && json_object_set_new(body, "type", json_string(type)) != 0) {
-        json_decref(metadata);
-        return -1;
-    }
-    return json_object_set_new(body, "metadata", metadata);
+    (void)dc_json_put(body, "metadata",
+                      json_pack("{ss ss ss* so so}", "name", name, "namespace", ns,
+                                "resourceVersion", dc_json_str(was, "resourceVersion"),
+                                "labels", merge_maps(json_object_get(was, "labels"), labels),
+                                "annotations",
+                                merge_maps(json_object_get(was, "annotations"), annotations)));
+    if (type)
+        (void)dc_json_put(body, "type", json_string(type));
 }
 
 json_t *dc_secret_without_data(const json_t *object)

@@ -12,17 +12,17 @@ void dc_secret_read_ca(struct dc_rotation *r, const json_t *object);
 void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *object);
 
 /*
- * Return a new Secret with its type and stringData, or NULL if out of memory. It contains
- * private keys, so call dc_secret_wipe() before freeing it.
+ * Return a new Secret with its type and stringData, or NULL if a certificate of an
+ * administrator is not text. It contains private keys, so call dc_secret_wipe() before freeing it.
  */
 json_t *dc_make_ca_secret(const struct dc_rotation *r);
 json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i);
 /*
  * Set the Secret's metadata, keeping the labels, annotations, type and resourceVersion of
- * `current`, which may be NULL. Returns -1 if out of memory.
+ * `current`, which may be NULL.
  */
-int dc_secret_set_metadata(json_t *body, const char *ns, const char *name,
-                           const json_t *current);
+void dc_secret_set_metadata(json_t *body, const char *ns, const char *name,
+                            const json_t *current);
 
 /* Return a new object with only the Secret's metadata and type. */
 json_t *dc_secret_without_data(const json_t *object);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
@@ -15,6 +16,7 @@
 #include "kube/watch.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/names.h"
+#include "runtime/storage/bundle.h"
 
 /* Polling interval while the Secrets cannot be watched. */
 #define POLL_S 60
@@ -51,6 +53,7 @@ struct dc_certs {
      * yet.
      */
     struct dc_cert_facts facts[DC_LEAVES];
+    int64_t generic_name_until_s; /* See dc_rotation_generic_name_until_s(). */
     bool settled;
     bool foreign_reported;
 };
@@ -86,16 +89,11 @@ static void free_identity(struct dc_certs *c)
     c->own_crt = NULL;
 }
 
-/*
- * Copy the controller's certificate and key. Returns false if out of memory; the next round
- * retries.
- */
-static bool copy_identity(struct dc_certs *c, const struct dc_key_pair *pair)
+static void copy_identity(struct dc_certs *c, const struct dc_key_pair *pair)
 {
     free_identity(c);
-    c->own_crt = strdup(pair->crt);
-    c->own_key = strdup(pair->key);
-    return c->own_crt && c->own_key;
+    c->own_crt = dc_xstrdup(pair->crt);
+    c->own_key = dc_xstrdup(pair->key);
 }
 
 bool dc_certs_get_identity(const struct dc_certs *c, const char **ret_crt, const char **ret_key)
@@ -115,14 +113,15 @@ static void load_identity(struct dc_certs *c)
 
     if (!version[0] || strcmp(version, c->used) == 0)
         return;
-    if (!bundle || !pair->crt || !pair->key)
+    if (!bundle || !pair->crt || !pair->key) {
         (void)dc_fail(
             &err, DC_BAD_INPUT, 0,
             "Secret %s/%s was not created by Decant and lacks one of ca.crt, tls.crt, tls.key",
             c->spec.ns, names[CONTROLLER]);
-    else if (dc_rpc_identity_set(c->spec.identity, bundle, pair->crt, pair->key, &err) == 0 &&
-             copy_identity(c, pair))
+    } else if (dc_rpc_identity_set(c->spec.identity, bundle, pair->crt, pair->key, &err) == 0) {
+        copy_identity(c, pair);
         (void)snprintf(c->used, sizeof c->used, "%s", version);
+    }
     if (err.kind != DC_OK)
         dc_log_err(DC_LOG_ERROR, "control", "this controller's certificate cannot be used",
                    &err, NULL);
@@ -147,7 +146,7 @@ static void warn_of_mixed_owners(struct dc_certs *c)
 
 /*
  * Update the saved CA bundle of the gateway's public certificate. Keep the old one if its
- * Secret was not read or memory runs out.
+ * Secret was not read.
  */
 static void update_public_ca(struct dc_certs *c)
 {
@@ -156,9 +155,7 @@ static void update_public_ca(struct dc_certs *c)
 
     if (c->state.leaf[DC_LEAF_PUBLIC].owner == DC_OWNER_NOBODY)
         return;
-    char *copy = ours && bundle ? strdup(bundle) : NULL;
-    if (ours && !copy)
-        return;
+    char *copy = ours && bundle ? dc_xstrdup(bundle) : NULL;
     free(c->public_ca);
     c->public_ca = copy;
     if (c->spec.on_public_ca)
@@ -168,6 +165,11 @@ static void update_public_ca(struct dc_certs *c)
 const char *dc_certs_get_public_ca(const struct dc_certs *c)
 {
     return c->public_ca;
+}
+
+int64_t dc_certs_get_generic_name_end_s(const struct dc_certs *c)
+{
+    return c->generic_name_until_s;
 }
 
 static bool is_watched(const struct dc_certs *c)
@@ -221,6 +223,9 @@ static void end_round(struct dc_certs *c, uint64_t wait_ms)
     load_identity(c);
     update_public_ca(c);
     inspect_certificates(c);
+    if (c->state.leaf[DC_LEAF_NODE].owner != DC_OWNER_NOBODY)
+        c->generic_name_until_s =
+            dc_rotation_generic_name_until_s(&c->state, DC_OWN_AGENT_NAME, &c->spec.lifetimes);
     dc_rotation_done(&c->state);
     for (size_t i = 0; i < SECRETS; i++) {
         json_decref(c->object[i]);
@@ -293,10 +298,12 @@ static void write_secret(struct dc_certs *c)
     };
     struct dc_err err = {0};
 
-    if (!body || dc_secret_set_metadata(body, c->spec.ns, names[c->at], current) != 0)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "its content");
-    else
+    if (body) {
+        dc_secret_set_metadata(body, c->spec.ns, names[c->at], current);
         (void)dc_kube_start(c->spec.kube, &request, on_written, c, &c->call, &err);
+    } else {
+        (void)dc_fail(&err, DC_BAD_INPUT, 0, "a CA certificate is not text");
+    }
     dc_secret_wipe(body);
     json_decref(body);
     if (err.kind != DC_OK)
@@ -430,16 +437,13 @@ static void watch_secret(struct dc_certs *c, size_t i)
 
 /* --- Public functions --- */
 
-int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err)
+struct dc_certs *dc_certs_new(const struct dc_certs_spec *spec)
 {
-    struct dc_certs *c = calloc(1, sizeof *c);
+    struct dc_certs *c = dc_xcalloc(1, sizeof *c);
 
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificates");
     c->spec = *spec;
     c->timer.fire = on_poll_timer;
-    *ret = c;
-    return 0;
+    return c;
 }
 
 void dc_certs_start_rotation(struct dc_certs *c)

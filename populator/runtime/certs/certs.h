@@ -7,7 +7,7 @@
  *
  *     decant-ca              the CA: tls.crt, tls.key, next.crt, next.key, previous.crt
  *     decant-controller-tls  the controller's ca.crt, tls.crt and tls.key
- *     decant-node-tls        the same for the agents, which mount it
+ *     decant-node-tls        the same for Decant's own agents, which mount it
  *     decant-gateway-tls     the same for decant-gateway's calls to agents
  *     decant-upload-tls      the certificate that the gateway presents to users
  *     decant-metrics-tls     with --https: the controller's certificate for scrapers
@@ -54,7 +54,7 @@ struct dc_certs_spec {
     void *arg;
 };
 
-int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err);
+struct dc_certs *dc_certs_new(const struct dc_certs_spec *spec);
 /* Start maintaining the Secrets. Call when this controller becomes the leader. */
 void dc_certs_start_rotation(struct dc_certs *certs);
 bool dc_certs_settled(const struct dc_certs *certs);
@@ -69,6 +69,8 @@ bool dc_certs_get_identity(const struct dc_certs *certs, const char **ret_crt,
  * available yet.
  */
 const char *dc_certs_get_public_ca(const struct dc_certs *certs);
+/* Return dc_rotation_generic_name_until_s() for Decant's own agents. */
+int64_t dc_certs_get_generic_name_end_s(const struct dc_certs *certs);
 /*
  * Numbers of unhealthy certificates. An expiring one has less than a sixth of its lifetime
  * left, so its renewal is overdue.

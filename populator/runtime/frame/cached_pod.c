@@ -15,6 +15,7 @@
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/reader_names.h"
+#include "runtime/storage/bundle.h"
 
 /*
  * Budget for one pod's PVC names: 256 of up to 64 characters, which is more disks than a node
@@ -219,12 +220,29 @@ static void add_server_fields(struct pod_parser *r, json_t *pod)
     }
 }
 
+static bool mounts_bundle_secret(struct dc_json_span volumes)
+{
+    static const char prefix[] = "\"" DC_BUNDLE_SECRET_PREFIX;
+
+    for (struct dc_json_span volume = {0}; dc_span_next(volumes, &volume);) {
+        const struct dc_json_span name =
+            dc_span_member(dc_span_member(volume, "secret"), "secretName");
+
+        if (name.len > strlen(prefix) && memcmp(name.at, prefix, strlen(prefix)) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void add_bundled_agent(struct pod_parser *r, json_t *pod)
 {
     const struct dc_json_span annotations = dc_span_member(r->metadata, "annotations");
+    const struct dc_json_span volumes = dc_span_member(r->spec, "volumes");
 
     add_agent(r, pod);
     copy_label_or_annotation(r, pod, "labels", DC_LABEL_BUNDLE);
+    if (mounts_bundle_secret(volumes))
+        (void)dc_json_put(json_object_get(pod, "spec"), "mountsBundleSecret", json_true());
     if (dc_span_member(annotations, DC_ANNOTATION_AGENT_PORT).len < sizeof "\"65535\"")
         copy_label_or_annotation(r, pod, "annotations", DC_ANNOTATION_AGENT_PORT);
 }

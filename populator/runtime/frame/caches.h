@@ -155,8 +155,8 @@ void dc_caches_set_gateway_ca(struct dc_caches *caches, const char *ca);
 const char *dc_caches_gateway_ca(const struct dc_caches *caches);
 
 /*
- * Return a JSON object whose keys are the nodes with a Ready but unresponsive agent. Changes to
- * it trigger no reconcile.
+ * Return a JSON object that maps each bundle to an object whose keys are the nodes with a Ready
+ * but unresponsive agent. Changes to it trigger no reconcile.
  */
 json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
 /* The same for nodes whose agent refuses to parse anything, because it has no sandbox. */

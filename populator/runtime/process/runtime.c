@@ -92,7 +92,8 @@ static int start_certs(struct dc_runtime *rt, struct dc_err *err)
         .on_public_ca = on_public_ca,
         .arg = rt->caches,
     };
-    return dc_certs_new(&spec, &rt->certs, err);
+    rt->certs = dc_certs_new(&spec);
+    return 0;
 }
 
 struct dc_rpc_tls dc_runtime_tls(const struct dc_runtime *rt)
@@ -194,7 +195,7 @@ int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
     *rt = (struct dc_runtime){.config = config,
                               .loop = loop,
                               .kube = kube,
-
+                              .generic_agent_names = json_object(),
                               .trim.fire = trim_heap};
     dc_loop_timer_arm(loop, &rt->trim, TRIM_MS);
     if (start_shared_services(rt, err) != 0) {
@@ -213,6 +214,7 @@ void dc_runtime_free(struct dc_runtime *rt)
     dc_caches_free(rt->caches);
     dc_leader_end(&rt->leader);
     dc_certs_free(rt->certs);
+    json_decref(rt->generic_agent_names);
     free(rt->public_names);
     dc_rpc_identity_free(rt->identity);
     dc_kube_events_free(rt->events);

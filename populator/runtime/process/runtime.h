@@ -23,6 +23,12 @@
 /* --kept-volumes-limit was not given, so the default limit applies; see kept_limit.h. */
 #define DC_KEPT_BYTES_UNSET ((uint64_t)INT64_MAX)
 
+/* The platform's rules for outgoing connections, which bundled agents get with each request. */
+struct dc_bundle_policy {
+    struct dc_opt_list deny, allow;
+    const char *http_proxy, *https_proxy, *no_proxy; /* NULL if not set. */
+};
+
 struct dc_runtime_config {
     const char *server;     /* The API server's URL. */
     const char *ns;         /* Namespace of the controller and agents. */
@@ -41,6 +47,7 @@ struct dc_runtime_config {
     struct dc_opt_list copy_labels, copy_annotations;
     /* What jobs may reach regardless of NetworkPolicies; see shared/network/allowed_peers.h. */
     struct dc_opt_list allowed_peers;
+    struct dc_bundle_policy bundle_policy;
 };
 
 struct dc_runtime {
@@ -63,6 +70,8 @@ struct dc_runtime {
     bool lacks_read_fence;
     /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
     json_t *unused_spares;
+    /* See dc_record_generic_name() in shared/agent_client/agent_endpoint.h. */
+    json_t *generic_agent_names;
     /* Owned by the controllers that call agents; see shared/network/network.h. */
     struct dc_network *network;
     _Atomic bool ending; /* A shutdown has been requested. */

@@ -10,6 +10,8 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "decant/log.h"
+#include "net/address_policy.h"
+#include "net/proxy.h"
 #include "runtime/features.h"
 #include "runtime/names.h"
 #include "runtime/storage/new_claim.h"
@@ -94,8 +96,23 @@ static const struct dc_opt options[] = {
     OPTION(config.allowed_peers, LIST, "allow-cluster-address", "SERVICE.NAMESPACE|CIDR",
            "Service or addresses that the Imports and exports of all namespaces may reach, "
            "even if NetworkPolicies deny that to their pods. May be repeated. Default: none."),
+    OPTION(config.bundle_policy.deny, LIST, "bundle-deny-address", "CIDR",
+           "Network to which the agents that CSI drivers bundle must not connect, like "
+           "--deny-address of decant-node. May be repeated. Default: none."),
+    OPTION(config.bundle_policy.allow, LIST, "bundle-allow-address", "CIDR",
+           "Exception to that, like --allow-address of decant-node. May be repeated. Default: "
+           "none."),
     {0},
 };
+
+static const struct dc_manual_row environment[] = {
+    {"BUNDLE_HTTP_PROXY, BUNDLE_HTTPS_PROXY, BUNDLE_NO_PROXY",
+     "Proxy settings for the agents that CSI drivers bundle, like HTTP_PROXY, HTTPS_PROXY and "
+     "NO_PROXY of decant-node."},
+    {NULL, NULL},
+};
+
+static const struct dc_manual_section sections[] = {{"ENVIRONMENT", environment}, {NULL, NULL}};
 
 static int check_copied_keys(const char *option, const struct dc_opt_list *keys,
                              struct dc_err *err)
@@ -124,7 +141,8 @@ static enum dc_opts_result parse_options(struct dc_settings *s, const char *summ
                                          char **argv)
 {
     struct dc_opt opts[OPTIONS_MAX + 1] = {0};
-    const struct dc_program program = {.name = DC_CONTROLLER, .summary = summary, .opts = opts};
+    const struct dc_program program = {
+        .name = DC_CONTROLLER, .summary = summary, .opts = opts, .sections = sections};
     char names[NAMES_SIZE];
 
     list_names(entries, names, sizeof names);
@@ -183,6 +201,23 @@ static int check_features(const struct dc_settings *s, struct dc_err *err)
     return 0;
 }
 
+/* Refuses a mistake at startup, which would otherwise fail every import through a bundle. */
+static int check_bundle_policy(const struct dc_bundle_policy *policy, struct dc_err *err)
+{
+    const struct dc_source_spec spec = {.http_proxy = policy->http_proxy,
+                                        .https_proxy = policy->https_proxy};
+    DC_AUTO(dc_proxies_done) struct dc_proxies proxies = {0};
+    struct dc_addresses *addresses;
+
+    if (dc_addresses_new(policy->allow.item, policy->deny.item, &addresses, err) != 0)
+        return dc_wrap(err, "--bundle-deny-address or --bundle-allow-address");
+    dc_addresses_free(addresses);
+    if ((spec.http_proxy || spec.https_proxy) &&
+        dc_proxies_from_spec(&spec, &proxies, err) != 0)
+        return dc_wrap(err, "BUNDLE_HTTP_PROXY or BUNDLE_HTTPS_PROXY");
+    return 0;
+}
+
 static int check_options(struct dc_settings *s, const struct dc_controller_entry *entries,
                          struct dc_err *err)
 {
@@ -198,6 +233,7 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
             0 ||
         check_copied_keys("--copy-label", &s->config.copy_labels, err) != 0 ||
         check_copied_keys("--copy-annotation", &s->config.copy_annotations, err) != 0 ||
+        check_bundle_policy(&s->config.bundle_policy, err) != 0 ||
         check_disabled(&s->disabled, entries, err) != 0 || check_features(s, err) != 0)
         return -1;
     for (const struct dc_controller_entry *e = entries; e->controller; e++)
@@ -219,7 +255,10 @@ enum dc_opts_result dc_settings_read(struct dc_settings *s, const char *summary,
                    .volumes_ns = "decant-volumes",
                    .instance = getenv("POD_NAME"),
                    .kept_bytes_max = DC_KEPT_BYTES_UNSET,
-                   .lease_s = 15},
+                   .lease_s = 15,
+                   .bundle_policy = {.http_proxy = getenv("BUNDLE_HTTP_PROXY"),
+                                     .https_proxy = getenv("BUNDLE_HTTPS_PROXY"),
+                                     .no_proxy = getenv("BUNDLE_NO_PROXY")}},
     };
     enum dc_opts_result answer = parse_options(s, summary, entries, argc, argv);
     if (answer != DC_OPTS_RUN)

@@ -2,6 +2,7 @@
 /* runtime/storage/bundle.c - reads the bundle annotations and labels of CSIDrivers and pods. */
 #include "runtime/storage/bundle.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -50,4 +51,36 @@ const char *dc_bundle_namespace(const char *bundle, char ret[DC_LABEL_SIZE])
 {
     (void)snprintf(ret, DC_LABEL_SIZE, "%.*s", (int)strcspn(bundle, "/"), bundle);
     return ret;
+}
+
+/* A bundle's name is a label value, which may have characters that a DNS label may not. */
+static const char *format_dns_label(const char *bundle, char ret[DC_LABEL_SIZE])
+{
+    (void)snprintf(ret, DC_LABEL_SIZE, "%s", strchr(bundle, '/') + 1);
+    for (char *c = ret; *c; c++)
+        *c = (char)(isalnum((unsigned char)*c) ? tolower((unsigned char)*c) : '-');
+    return ret;
+}
+
+const char *dc_bundle_certificate_name(const char *bundle, char ret[DC_AGENT_NAME_SIZE])
+{
+    char name[DC_LABEL_SIZE], ns[DC_LABEL_SIZE];
+
+    (void)snprintf(ret, DC_AGENT_NAME_SIZE, "%s.%s." DC_GENERIC_AGENT_NAME,
+                   format_dns_label(bundle, name), dc_bundle_namespace(bundle, ns));
+    return ret;
+}
+
+const char *dc_bundle_secret_name(const char *bundle, char ret[DC_BUNDLE_SECRET_SIZE])
+{
+    char name[DC_LABEL_SIZE];
+
+    (void)snprintf(ret, DC_BUNDLE_SECRET_SIZE, DC_BUNDLE_SECRET_PREFIX "%s",
+                   format_dns_label(bundle, name));
+    return ret;
+}
+
+bool dc_pod_mounts_bundle_secret(const json_t *pod)
+{
+    return dc_json_bool(pod, "spec.mountsBundleSecret");
 }

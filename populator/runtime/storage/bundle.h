@@ -28,3 +28,32 @@ const char *dc_pod_bundle(const json_t *pod, char ret[DC_BUNDLE_SIZE]);
  */
 int dc_bundle_port(const json_t *pod);
 const char *dc_bundle_namespace(const char *bundle, char ret[DC_LABEL_SIZE]);
+
+/* --- Certificates --- */
+
+/* The name that a certificate of any agent had up to 0.6.0, and that a supplied one may have. */
+#define DC_GENERIC_AGENT_NAME "decant-node"
+#define DC_OWN_AGENT_NAME     "platform." DC_GENERIC_AGENT_NAME
+#define DC_AGENT_NAME_SIZE    (DC_BUNDLE_SIZE + sizeof DC_GENERIC_AGENT_NAME)
+/* Returns ret, with "NAME.NAMESPACE.decant-node": the name in a bundle's certificate. */
+const char *dc_bundle_certificate_name(const char *bundle, char ret[DC_AGENT_NAME_SIZE]);
+
+#define DC_BUNDLE_SECRET_PREFIX DC_AGENT_SECRET "-"
+#define DC_BUNDLE_SECRET_SIZE   (sizeof DC_BUNDLE_SECRET_PREFIX + DC_LABEL_SIZE)
+/* Returns ret, with "decant-node-tls-NAME": the Secret that contains that certificate. */
+const char *dc_bundle_secret_name(const char *bundle, char ret[DC_BUNDLE_SECRET_SIZE]);
+/*
+ * Whether a cached pod of a bundle mounts that Secret. Otherwise it mounts decant-node-tls,
+ * which the bundles of a namespace share.
+ */
+bool dc_pod_mounts_bundle_secret(const json_t *pod);
+
+/* --- The controller's report --- */
+
+/*
+ * A Lease in Decant's namespace, whose annotation maps each bundle to the results of the health
+ * checks: {"responding": N, "silent": N, "versions": ["0.7.0"], "problem": "..."}. Agents up to
+ * 0.6.0 have the version "".
+ */
+#define DC_BUNDLES_LEASE     "decant-bundles"
+#define DC_ANNOTATION_AGENTS DC_PREFIX "agents"

@@ -29,18 +29,9 @@ const char *dc_get_driver_bundle(struct dc_view *view, const char *driver)
     return dc_driver_bundle(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver));
 }
 
-const char *dc_choose_any_bundle(struct dc_view *view)
+const json_t *dc_list_bundled_drivers(struct dc_view *view)
 {
-    const json_t *drivers = find_drivers(view, ANY_BUNDLE), *driver;
-    size_t i;
-
-    if (json_array_size(drivers) == 0 ||
-        dc_count_agents(view, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0)
-        return DC_OWN_AGENTS;
-    json_array_foreach (drivers, i, driver)
-        if (dc_count_agents(view, dc_driver_bundle(driver), DC_ANY_NODE, true) > 0)
-            return dc_driver_bundle(driver);
-    return DC_OWN_AGENTS;
+    return find_drivers(view, ANY_BUNDLE);
 }
 
 bool dc_bundle_is_retired(struct dc_view *view, const char *bundle, const char *driver)
@@ -76,7 +67,5 @@ const char *dc_describe_agents(struct dc_view *view, const char *bundle)
 {
     if (!bundle[0])
         return "the decant-node DaemonSet";
-    const json_t *text = dc_view_hold(view, json_sprintf("the pods of bundle %s", bundle));
-
-    return text ? json_string_value(text) : bundle;
+    return json_string_value(dc_view_hold(view, json_sprintf("the pods of bundle %s", bundle)));
 }

@@ -2,8 +2,9 @@
 /*
  * shared/agent_client/agent_bundles.h - selects the agents that handle a volume.
  *
- * A bundle is a set of agents that a vendor ships inside a CSI node plugin. Drivers without a
- * bundle use Decant's own agents. Agents on the same node do not coordinate. To keep a single
+ * A bundle is a set of agents that a vendor ships inside a CSI node plugin. It works only for
+ * the drivers that reference it. All other work goes to Decant's own agents or to worker pods.
+ * Agents on the same node do not coordinate. To keep a single
  * writer per volume (invariant I2), each job records its bundle and stays with it until that
  * bundle is retired.
  */
@@ -16,11 +17,8 @@
  */
 const char *dc_get_driver_bundle(struct dc_view *view, const char *driver);
 
-/*
- * Selects agents for work that needs no CSI driver: Decant's own or, if there are none, a
- * vendor's bundle that has a ready agent.
- */
-const char *dc_choose_any_bundle(struct dc_view *view);
+/* Returns the CSIDrivers that reference a bundle. */
+const json_t *dc_list_bundled_drivers(struct dc_view *view);
 
 /* Returns whether the driver has switched to other agents and no pod of `bundle` is left. */
 bool dc_bundle_is_retired(struct dc_view *view, const char *bundle, const char *driver);

@@ -5,17 +5,16 @@
  */
 #include "shared/agent_client/agent_calls.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "decant/cleanup.h"
 #include "proto/health.pb-c.h"
+#include "rpc/msg.h"
 #include "rpc/rpc.h"
-#include "runtime/reader_names.h"
-
-#define AGENT_TLS_NAME "decant-node"
+#include "shared/agent_client/required_features.h"
 
 /*
  * Idle clients are freed after this time, because gRPC keeps a connection's last bytes in
@@ -27,6 +26,8 @@
 /* dc_agents_acquire_call_slot() allows a burst of 32 calls, and then 20 per second. */
 #define CALL_INTERVAL_MS 50
 #define CALL_BURST       32
+/* The timeout of GetInfo, unless the call has a shorter one. */
+#define INFO_MS 15000u
 
 struct client {
     struct dc_loop_timer idle; /* Must be the first member. */
@@ -35,25 +36,23 @@ struct client {
     unsigned running;
     struct dc_rpc_client *rpc;
     struct client *next;
-    char target[DC_AGENT_TARGET_SIZE]; /* The address, such as "10.0.0.7:8443". */
-    char name[DC_WORKER_NAME_SIZE];    /* The name required in the peer's certificate. */
+    struct dc_agent_endpoint to;
 };
 
 struct dc_agents {
-    struct dc_loop *loop;
-    struct dc_rpc_tls tls;
+    struct dc_runtime *rt;
     struct client *clients;
     uint64_t last_id;
     uint64_t paced_ms; /* The time up to which the rate limiter has handed out call slots. */
     unsigned running;  /* Calls whose completion the event loop has not processed yet. */
-    void (*failed)(void *arg, const char *target);
+    void (*failed)(void *arg, const char *pod_uid);
     void *failed_arg;
     struct dc_connection_watches *connection_watches;
 };
 
 /*
  * A call in progress, created and freed on the event loop's thread. gRPC's thread writes
- * `message_dropped` and `result`, posts `ended_work`, and then never touches the call again.
+ * `info` and `result`, and posts `ended_work`, once for GetInfo and once for the request.
  */
 struct dc_agent_call {
     struct dc_loop_work ended_work; /* Must be the first member. */
@@ -62,7 +61,10 @@ struct dc_agent_call {
     struct dc_rpc_async *rpc;
     uint64_t client_id;
     bool cancelled;
-    bool message_dropped; /* A message was dropped because an allocation failed. */
+    const char *method;
+    uint32_t timeout_ms;
+    ProtobufCMessage *held_request; /* The request while GetInfo runs, and otherwise NULL. */
+    Decant__V1alpha1__AgentInfo *info;
     struct dc_err result;
 };
 
@@ -72,20 +74,16 @@ struct message_work {
     ProtobufCMessage *msg;
 };
 
-int dc_agents_new(struct dc_loop *loop, const struct dc_rpc_tls *tls, struct dc_agents **ret,
-                  struct dc_err *err)
+struct dc_agents *dc_agents_new(struct dc_runtime *rt)
 {
-    struct dc_agents *agents = calloc(1, sizeof *agents);
+    struct dc_agents *agents = dc_xcalloc(1, sizeof *agents);
 
-    if (!agents)
-        return dc_fail(err, DC_NO_MEMORY, 0, "agents");
-    *agents = (struct dc_agents){.loop = loop, .tls = *tls};
-    *ret = agents;
-    return 0;
+    agents->rt = rt;
+    return agents;
 }
 
 void dc_agents_watch_failures(struct dc_agents *agents,
-                              void (*failed)(void *arg, const char *target), void *arg)
+                              void (*failed)(void *arg, const char *pod_uid), void *arg)
 {
     agents->failed = failed;
     agents->failed_arg = arg;
@@ -102,14 +100,22 @@ struct dc_connection_watches *dc_agents_get_connection_watches(const struct dc_a
     return agents->connection_watches;
 }
 
-struct dc_loop *dc_agents_get_loop(const struct dc_agents *agents)
+struct dc_runtime *dc_agents_get_runtime(const struct dc_agents *agents)
 {
-    return agents->loop;
+    return agents->rt;
 }
+
+struct dc_agent_endpoint dc_agents_get_endpoint(const struct dc_agents *agents,
+                                                const struct dc_agent_pod *pod)
+{
+    return dc_agent_endpoint_of(agents->rt, pod);
+}
+
+/* --- Clients --- */
 
 static void client_free(struct client *c)
 {
-    dc_loop_timer_disarm(c->agents->loop, &c->idle);
+    dc_loop_timer_disarm(c->agents->rt->loop, &c->idle);
     dc_rpc_client_free(c->rpc);
     free(c);
 }
@@ -135,7 +141,7 @@ static void count_finished_call(const struct dc_agent_call *call)
         if (c->id == call->client_id && --c->running == 0)
             idle = c;
     if (idle)
-        dc_loop_timer_arm(agents->loop, &idle->idle, n > KEPT_CLIENTS ? 0 : IDLE_MS);
+        dc_loop_timer_arm(agents->rt->loop, &idle->idle, n > KEPT_CLIENTS ? 0 : IDLE_MS);
 }
 
 void dc_agents_free(struct dc_agents *agents)
@@ -151,106 +157,83 @@ void dc_agents_free(struct dc_agents *agents)
         client_free(c);
     }
     /* Every call has posted its completion. Run the loop to process and free them. */
-    while (agents->running > 0 && dc_loop_step(agents->loop, 0, &ignored) == 0)
+    while (agents->running > 0 && dc_loop_step(agents->rt->loop, 0, &ignored) == 0)
         continue;
     free(agents);
 }
 
-void dc_format_agent_address(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE])
+static struct client *find_client(const struct dc_agents *agents,
+                                  const struct dc_agent_endpoint *to)
 {
-    bool v6 = strchr(pod->address, ':') != NULL;
+    struct client *c = agents->clients;
 
-    (void)snprintf(ret, DC_AGENT_TARGET_SIZE, "%s%s%s:%d", v6 ? "[" : "", pod->address,
-                   v6 ? "]" : "", pod->port);
+    while (c && !dc_is_same_endpoint(&c->to, to))
+        c = c->next;
+    return c;
 }
 
-/*
- * Writes the name that the pod's certificate must have. A worker's certificate is specific to
- * one temporary PVC, so a request cannot reach the worker of another volume.
- */
-static void format_peer_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
+/* Returns NULL if the call's client has been closed. */
+static struct client *find_client_of_call(const struct dc_agent_call *call)
 {
-    if (pod->is_reader)
-        (void)snprintf(ret, DC_WORKER_NAME_SIZE, DC_READER_PREFIX "%s", pod->temporary_pvc_uid);
-    else if (pod->temporary_pvc_uid)
-        dc_worker_name(pod->temporary_pvc_uid, ret);
-    else
-        (void)snprintf(ret, DC_WORKER_NAME_SIZE, "%s", AGENT_TLS_NAME);
+    struct client *c = call->agents->clients;
+
+    while (c && c->id != call->client_id)
+        c = c->next;
+    return c;
 }
 
-static bool client_matches_pod(const struct client *c, const struct dc_agent_pod *pod)
+unsigned dc_agents_count_calls(const struct dc_agents *agents,
+                               const struct dc_agent_endpoint *to)
 {
-    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+    const struct client *c = find_client(agents, to);
 
-    dc_format_agent_address(pod, target);
-    format_peer_name(pod, name);
-    return strcmp(target, c->target) == 0 && strcmp(name, c->name) == 0;
-}
-
-unsigned dc_agents_count_calls(const struct dc_agents *agents, const struct dc_agent_pod *pod)
-{
-    for (const struct client *c = agents->clients; c; c = c->next)
-        if (client_matches_pod(c, pod))
-            return c->running;
-    return 0;
+    return c ? c->running : 0;
 }
 
 static struct client *get_or_create_client(struct dc_agents *agents,
-                                           const struct dc_agent_pod *pod, struct dc_err *err)
+                                           const struct dc_agent_endpoint *to,
+                                           struct dc_err *err)
 {
-    struct dc_rpc_tls tls = agents->tls;
-    struct client *c;
+    struct dc_rpc_tls tls = dc_runtime_tls(agents->rt);
+    struct client *c = find_client(agents, to);
+    struct dc_rpc_client *rpc;
 
-    for (c = agents->clients; c; c = c->next)
-        if (client_matches_pod(c, pod))
-            return c;
-    c = calloc(1, sizeof *c);
-    if (!c) {
-        dc_fail(err, DC_NO_MEMORY, 0, "client of agent %s", pod->address);
+    if (c)
+        return c;
+    tls.peer_name = to->peer_name;
+    if (dc_rpc_client_new(to->target, &tls, &rpc, err) != 0)
         return NULL;
-    }
-    dc_format_agent_address(pod, c->target);
-    format_peer_name(pod, c->name);
-    tls.peer_name = c->name;
-    if (dc_rpc_client_new(c->target, &tls, &c->rpc, err) != 0) {
-        free(c);
-        return NULL;
-    }
-    c->idle.fire = drop_idle_client;
-    c->agents = agents;
-    c->id = ++agents->last_id;
-    c->next = agents->clients;
+    c = dc_xmalloc(sizeof *c);
+    *c = (struct client){.idle.fire = drop_idle_client,
+                         .agents = agents,
+                         .id = ++agents->last_id,
+                         .rpc = rpc,
+                         .next = agents->clients,
+                         .to = *to};
     agents->clients = c;
     return c;
 }
 
-static void add_client_key(const json_t *pod, struct dc_keys *ret)
+static void add_serving_key(const json_t *pod, struct dc_keys *ret)
 {
-    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+    char target[DC_AGENT_TARGET_SIZE];
     struct dc_agent_pod found;
 
     if (!dc_worker_pod_runs(pod, &found) && !dc_agent_pod_ready(pod, &found))
         return;
     dc_format_agent_address(&found, target);
-    format_peer_name(&found, name);
-    dc_keys_add(ret, name, target);
-}
-
-static const struct dc_index by_client = {DC_KUBE_POD, add_client_key};
-
-const json_t *dc_find_agent_at(struct dc_view *view, const char *target)
-{
-    return json_array_get(dc_view_find(view, &by_client, AGENT_TLS_NAME, target), 0);
+    dc_keys_add(ret, dc_uid(pod), target);
 }
 
 void dc_agents_close_stale_clients(struct dc_agents *agents, struct dc_view *view)
 {
+    static const struct dc_index serving = {DC_KUBE_POD, add_serving_key};
     struct client **at = &agents->clients;
 
     while (*at) {
         struct client *c = *at;
 
-        if (dc_view_count(view, &by_client, c->name, c->target) > 0) {
+        if (dc_view_count(view, &serving, c->to.pod_uid, c->to.target) > 0) {
             at = &c->next;
             continue;
         }
@@ -281,15 +264,15 @@ static void deliver_message(struct dc_loop_work *w);
 static void on_message(void *arg, ProtobufCMessage *msg)
 {
     struct dc_agent_call *call = arg;
-    struct message_work *m = calloc(1, sizeof *m);
+    struct message_work *m = dc_xmalloc(sizeof *m);
 
-    if (!m) {
-        protobuf_c_message_free_unpacked(msg, NULL);
-        call->message_dropped = true;
-        return;
-    }
     *m = (struct message_work){.work.run = deliver_message, .call = call, .msg = msg};
-    dc_loop_post(call->agents->loop, &m->work);
+    dc_loop_post(call->agents->rt->loop, &m->work);
+}
+
+static void on_info(void *arg, ProtobufCMessage *msg)
+{
+    ((struct dc_agent_call *)arg)->info = (Decant__V1alpha1__AgentInfo *)msg;
 }
 
 static void on_done(void *arg, const struct dc_err *err)
@@ -297,9 +280,7 @@ static void on_done(void *arg, const struct dc_err *err)
     struct dc_agent_call *call = arg;
 
     call->result = *err;
-    if (call->message_dropped && err->kind == DC_OK)
-        dc_fail(&call->result, DC_NO_MEMORY, 0, "an answer of an agent");
-    dc_loop_post(call->agents->loop, &call->ended_work);
+    dc_loop_post(call->agents->rt->loop, &call->ended_work);
 }
 
 /* --- On the loop's thread --- */
@@ -316,7 +297,10 @@ static void deliver_message(struct dc_loop_work *w)
 
 static void call_free(struct dc_agent_call *call)
 {
+    count_finished_call(call);
     dc_rpc_async_free(call->rpc);
+    protobuf_c_message_free_unpacked(call->held_request, NULL);
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)call->info, NULL);
     free(call);
 }
 
@@ -324,55 +308,112 @@ static void report_failure(const struct dc_agent_call *call)
 {
     const struct dc_agents *agents = call->agents;
     const enum dc_err_kind kind = call->result.kind;
+    const struct client *c = find_client_of_call(call);
 
-    if (!agents->failed || (kind != DC_UNAVAILABLE && kind != DC_TIMEOUT && kind != DC_REMOTE))
-        return;
-    for (const struct client *c = agents->clients; c; c = c->next)
-        if (c->id == call->client_id)
-            agents->failed(agents->failed_arg, c->target);
+    if (c && agents->failed &&
+        (kind == DC_UNAVAILABLE || kind == DC_TIMEOUT || kind == DC_REMOTE))
+        agents->failed(agents->failed_arg, c->to.pod_uid);
 }
 
 static void deliver_completion(struct dc_loop_work *w)
 {
     struct dc_agent_call *call = (struct dc_agent_call *)w;
 
-    count_finished_call(call);
     report_failure(call);
     if (!call->cancelled && call->events.done)
         call->events.done(call->events.arg, &call->result);
     call_free(call);
 }
 
-int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, const char *method,
-                   const ProtobufCMessage *req, uint32_t timeout_ms,
+static int send_request(struct dc_agent_call *call, const struct client *client,
+                        const ProtobufCMessage *req, struct dc_err *err)
+{
+    const struct dc_rpc_events rpc = {
+        .message = on_message, .done = on_done, .arg = call, .unary = !call->events.stream};
+    const ProtobufCServiceDescriptor *service = client->to.kind == DC_ENDPOINT_READER
+                                                    ? &grpc__health__v1__health__descriptor
+                                                    : &decant__v1alpha1__fills__descriptor;
+
+    call->ended_work.run = deliver_completion;
+    return dc_rpc_async_start(client->rpc, service, call->method, req, call->timeout_ms, &rpc,
+                              &call->rpc, err);
+}
+
+/* Checks the result of GetInfo. An agent without that method has no features. */
+static int check_agent(const struct dc_agent_call *call, const struct dc_agent_endpoint *to,
+                       struct dc_err *err)
+{
+    const Decant__V1alpha1__AgentInfo *info = call->info;
+
+    if (call->result.kind != DC_OK && call->result.kind != DC_UNSUPPORTED) {
+        *err = call->result;
+        return to->kind == DC_ENDPOINT_BUNDLED_AGENT
+                   ? dc_wrap(err, "the agent in pod %s", to->pod)
+                   : -1;
+    }
+    if (info && strcmp(info->node, to->node) != 0)
+        return dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "pod %s is on node %s, but the agent at its address %s has the node name "
+            "\"%.253s\"",
+            to->pod, to->node, to->target, info->node);
+    if (info && call->events.info)
+        call->events.info(call->events.arg, info);
+    return dc_check_features(info, call->events.required_features, err);
+}
+
+static void continue_after_info(struct dc_loop_work *w)
+{
+    struct dc_agent_call *call = (struct dc_agent_call *)w;
+    const struct client *client = find_client_of_call(call);
+    struct dc_err err = {0};
+
+    dc_rpc_async_free(dc_steal(call->rpc));
+    if (!client || call->cancelled) {
+        (void)dc_fail(&err, DC_CANCELLED, 0, "the connection to the agent was closed");
+    } else if (check_agent(call, &client->to, &err) == 0 &&
+               send_request(call, client, call->held_request, &err) == 0) {
+        protobuf_c_message_free_unpacked(dc_steal(call->held_request), NULL);
+        return;
+    }
+    call->result = err;
+    deliver_completion(w);
+}
+
+static int ask_for_info(struct dc_agent_call *call, const struct client *client,
+                        const ProtobufCMessage *req, struct dc_err *err)
+{
+    const Decant__V1alpha1__GetInfoRequest ask = DECANT__V1ALPHA1__GET_INFO_REQUEST__INIT;
+    const struct dc_rpc_events rpc = {
+        .message = on_info, .done = on_done, .arg = call, .unary = true};
+
+    call->held_request = dc_xcheck(dc_msg_copy(req));
+    call->ended_work.run = continue_after_info;
+    return dc_rpc_async_start(
+        client->rpc, &decant__v1alpha1__fills__descriptor, "GetInfo", &ask.base,
+        call->timeout_ms ? DC_MIN(call->timeout_ms, INFO_MS) : INFO_MS, &rpc, &call->rpc, err);
+}
+
+int dc_agents_call(struct dc_agents *agents, const struct dc_agent_endpoint *to,
+                   const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                    const struct dc_agent_events *events, struct dc_agent_call **ret,
                    struct dc_err *err)
 {
-    struct dc_agent_call *call = calloc(1, sizeof *call);
+    struct client *client = get_or_create_client(agents, to, err);
 
-    if (!call)
-        return dc_fail(err, DC_NO_MEMORY, 0, "call of an agent");
-    struct client *client = get_or_create_client(agents, pod, err);
-    if (!client) {
-        free(call);
+    if (!client)
         return -1;
-    }
-    call->client_id = client->id;
-    call->ended_work.run = deliver_completion;
-    call->agents = agents;
-    call->events = *events;
+    struct dc_agent_call *call = dc_xmalloc(sizeof *call);
 
-    const struct dc_rpc_events rpc = {
-        .message = on_message, .done = on_done, .arg = call, .unary = !events->stream};
-    const ProtobufCServiceDescriptor *service = pod->is_reader
-                                                    ? &grpc__health__v1__health__descriptor
-                                                    : &decant__v1alpha1__fills__descriptor;
+    *call = (struct dc_agent_call){.agents = agents,
+                                   .events = *events,
+                                   .client_id = client->id,
+                                   .method = method,
+                                   .timeout_ms = timeout_ms};
     agents->running++;
     client->running++;
-    dc_loop_timer_disarm(agents->loop, &client->idle);
-    if (dc_rpc_async_start(client->rpc, service, method, req, timeout_ms, &rpc, &call->rpc,
-                           err) != 0) {
-        count_finished_call(call);
+    dc_loop_timer_disarm(agents->rt->loop, &client->idle);
+    if ((dc_endpoint_is_agent(to) ? ask_for_info : send_request)(call, client, req, err) != 0) {
         call_free(call);
         return -1;
     }
@@ -384,10 +425,11 @@ int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, con
 void dc_agents_notify(struct dc_agents *agents, const struct dc_agent_pod *pod,
                       const char *method, const ProtobufCMessage *req, uint32_t timeout_ms)
 {
+    const struct dc_agent_endpoint to = dc_agents_get_endpoint(agents, pod);
     const struct dc_agent_events nobody = {0};
     struct dc_err ignored = {0};
 
-    (void)dc_agents_call(agents, pod, method, req, timeout_ms, &nobody, NULL, &ignored);
+    (void)dc_agents_call(agents, &to, method, req, timeout_ms, &nobody, NULL, &ignored);
 }
 
 void *dc_agent_cancel(struct dc_agent_call *call)

@@ -4,9 +4,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/queue.h>
 
+#include "base/system/required_memory.h"
+#include "shared/agent_client/required_features.h"
 #include "shared/network/network.h"
 
 /* A stream is closed after this long without other calls. A push is polled more often. */
@@ -31,32 +32,6 @@ struct dc_connection_watches {
     LIST_HEAD(, watch) list;
 };
 
-struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_agent_pod *pod)
-{
-    struct dc_agent_endpoint e = {.port = pod->port, .is_reader = pod->is_reader};
-
-    (void)snprintf(e.address, sizeof e.address, "%s", pod->address);
-    (void)snprintf(e.temporary_pvc_uid, sizeof e.temporary_pvc_uid, "%s",
-                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
-    return e;
-}
-
-struct dc_agent_pod dc_agent_endpoint_get_pod(const struct dc_agent_endpoint *e)
-{
-    return (struct dc_agent_pod){.address = e->address,
-                                 .port = e->port,
-                                 .is_reader = e->is_reader,
-                                 .temporary_pvc_uid =
-                                     e->temporary_pvc_uid[0] ? e->temporary_pvc_uid : NULL};
-}
-
-static bool is_same_endpoint(const struct dc_agent_endpoint *a,
-                             const struct dc_agent_endpoint *b)
-{
-    return a->port == b->port && strcmp(a->address, b->address) == 0 &&
-           strcmp(a->temporary_pvc_uid, b->temporary_pvc_uid) == 0;
-}
-
 static void watch_free(struct watch *w)
 {
     if (w->call)
@@ -69,9 +44,8 @@ static void watch_free(struct watch *w)
 static void expire_watch(struct dc_loop_timer *timer)
 {
     struct watch *w = (struct watch *)timer;
-    const struct dc_agent_pod pod = dc_agent_endpoint_get_pod(&w->endpoint);
 
-    if (w->call && w->is_open && dc_agents_count_calls(w->all->agents, &pod) > 1)
+    if (w->call && w->is_open && dc_agents_count_calls(w->all->agents, &w->endpoint) > 1)
         dc_loop_timer_arm(w->all->rt->loop, &w->expiry, IDLE_MS);
     else
         watch_free(w);
@@ -85,7 +59,6 @@ static void answer_question(void *arg, const ProtobufCMessage *msg)
         [DC_CONNECTION_ALLOWED] = DECANT__V1ALPHA1__CONNECTION_VERDICT__CONNECTION_ALLOWED,
         [DC_CONNECTION_EXTERNAL] = DECANT__V1ALPHA1__CONNECTION_VERDICT__CONNECTION_EXTERNAL};
     struct watch *w = arg;
-    const struct dc_agent_pod pod = dc_agent_endpoint_get_pod(&w->endpoint);
     const Decant__V1alpha1__ConnectionQuestion *asked = (const void *)msg;
     Decant__V1alpha1__ConnectionAnswer answer = DECANT__V1ALPHA1__CONNECTION_ANSWER__INIT;
     struct dc_connection_question question = {.port = (uint16_t)asked->port};
@@ -101,7 +74,8 @@ static void answer_question(void *arg, const ProtobufCMessage *msg)
     answer.id = asked->id;
     answer.verdict = verdicts[judgement.verdict];
     answer.message = judgement.message;
-    dc_agents_notify(w->all->agents, &pod, "AnswerConnection", &answer.base, ANSWER_MS);
+    (void)dc_agents_call(w->all->agents, &w->endpoint, "AnswerConnection", &answer.base,
+                         ANSWER_MS, &(struct dc_agent_events){0}, NULL, &(struct dc_err){0});
 }
 
 /* The other calls to the agent fail too, and repeating them opens a new stream. */
@@ -119,29 +93,27 @@ static void end_watch(void *arg, const struct dc_err *err)
 }
 
 static struct watch *find_or_start_watch(struct dc_connection_watches *all,
-                                         const struct dc_agent_pod *pod, struct dc_err *err)
+                                         const struct dc_agent_endpoint *to, struct dc_err *err)
 {
     const Decant__V1alpha1__WatchConnectionsRequest request =
         DECANT__V1ALPHA1__WATCH_CONNECTIONS_REQUEST__INIT;
-    const struct dc_agent_endpoint endpoint = dc_agent_endpoint_of(pod);
     struct watch *w;
 
     LIST_FOREACH(w, &all->list, link)
     {
-        if (is_same_endpoint(&w->endpoint, &endpoint))
+        if (dc_is_same_endpoint(&w->endpoint, to))
             return w;
     }
-    w = malloc(sizeof *w);
-    if (!w) {
-        (void)dc_fail(err, DC_NO_MEMORY, 0, "call of an agent");
-        return NULL;
-    }
-    *w = (struct watch){.expiry.fire = expire_watch, .all = all, .endpoint = endpoint};
-    const struct dc_agent_events events = {
-        .message = answer_question, .done = end_watch, .arg = w, .stream = true};
+    w = dc_xmalloc(sizeof *w);
+    *w = (struct watch){.expiry.fire = expire_watch, .all = all, .endpoint = *to};
+    const struct dc_agent_events events = {.message = answer_question,
+                                           .done = end_watch,
+                                           .arg = w,
+                                           .stream = true,
+                                           .required_features = DC_NEEDS(NETWORK_POLICIES)};
 
-    if (dc_agents_call(all->agents, pod, "WatchConnections", &request.base, 0, &events,
-                       &w->call, err) != 0) {
+    if (dc_agents_call(all->agents, to, "WatchConnections", &request.base, 0, &events, &w->call,
+                       err) != 0) {
         free(w);
         return NULL;
     }
@@ -156,22 +128,16 @@ static enum dc_connection_watch_state report_watch(struct watch *w, struct dc_er
         dc_loop_timer_arm(w->all->rt->loop, &w->expiry, IDLE_MS);
         return DC_WATCH_OPEN;
     }
-    if (w->failure.kind == DC_UNSUPPORTED) {
-        (void)dc_fail(err, DC_UNAVAILABLE, 0,
-                      "the agent is too old to apply NetworkPolicies; finish the upgrade of "
-                      "decant-node");
-        return DC_WATCH_UNSUPPORTED;
-    }
     if (w->failure.kind != DC_OK)
         *err = w->failure;
     else
         (void)dc_fail(err, DC_UNAVAILABLE, 0, "the agent at %s does not respond",
-                      w->endpoint.address);
+                      w->endpoint.target);
     return w->call ? DC_WATCH_PENDING : DC_WATCH_FAILED;
 }
 
 enum dc_connection_watch_state dc_prepare_connection_watch(struct dc_agents *agents,
-                                                           const struct dc_agent_pod *pod,
+                                                           const struct dc_agent_endpoint *to,
                                                            struct dc_err *err)
 {
     struct dc_connection_watches *all = dc_agents_get_connection_watches(agents);
@@ -181,22 +147,21 @@ enum dc_connection_watch_state dc_prepare_connection_watch(struct dc_agents *age
         return DC_WATCH_NOT_NEEDED;
     if (state != DC_NETWORK_RESTRICTED)
         return state == DC_NETWORK_LOADING ? DC_WATCH_PENDING : DC_WATCH_FAILED;
-    struct watch *w = find_or_start_watch(all, pod, err);
+    struct watch *w = find_or_start_watch(all, to, err);
 
     return w ? report_watch(w, err) : DC_WATCH_FAILED;
 }
 
-int dc_connection_watches_start(struct dc_agents *agents, struct dc_runtime *rt,
-                                struct dc_err *err)
+int dc_connection_watches_start(struct dc_agents *agents, struct dc_err *err)
 {
-    dc_autofree struct dc_connection_watches *all = malloc(sizeof *all);
+    struct dc_runtime *rt = dc_agents_get_runtime(agents);
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "agents");
     if (dc_network_acquire(rt, err) != 0)
         return -1;
+    struct dc_connection_watches *all = dc_xmalloc(sizeof *all);
+
     *all = (struct dc_connection_watches){.rt = rt, .agents = agents};
-    dc_agents_set_connection_watches(agents, dc_steal(all));
+    dc_agents_set_connection_watches(agents, all);
     return 0;
 }
 

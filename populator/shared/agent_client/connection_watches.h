@@ -3,27 +3,13 @@
  * shared/agent_client/connection_watches.h - keeps a WatchConnections stream open to each agent
  * whose jobs are subject to NetworkPolicies, and answers its questions.
  *
- * dc_call_agent() sends such a job only while the stream is open. That also shows that the
- * agent is not an older one, which would ignore the policies.
+ * dc_call_agent() sends such a job only while the stream is open.
  */
 #pragma once
-#include "runtime/names.h"
-#include "runtime/process/runtime.h"
 #include "shared/agent_client/agent_calls.h"
 
-/* A copy of a struct dc_agent_pod that outlives the view. */
-struct dc_agent_endpoint {
-    char address[64], temporary_pvc_uid[DC_UID_SIZE];
-    int port;
-    bool is_reader;
-};
-struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_agent_pod *pod);
-/* The result points into `endpoint`, and is good only for calls. */
-struct dc_agent_pod dc_agent_endpoint_get_pod(const struct dc_agent_endpoint *endpoint);
-
 /* Call the second function before dc_agents_free(). It accepts NULL, and a failed start. */
-int dc_connection_watches_start(struct dc_agents *agents, struct dc_runtime *rt,
-                                struct dc_err *err);
+int dc_connection_watches_start(struct dc_agents *agents, struct dc_err *err);
 void dc_connection_watches_stop(struct dc_agents *agents);
 
 enum dc_connection_watch_state {
@@ -31,12 +17,11 @@ enum dc_connection_watch_state {
     DC_WATCH_OPEN,
     /* The remaining states set `err`. */
     DC_WATCH_PENDING, /* Ask again within DC_WATCH_POLL_MS. */
-    DC_WATCH_UNSUPPORTED,
     DC_WATCH_FAILED,
 };
 #define DC_WATCH_POLL_MS 200u
 
 /* Opens the stream to the pod if necessary. It stays open while there are other calls. */
 enum dc_connection_watch_state dc_prepare_connection_watch(struct dc_agents *agents,
-                                                           const struct dc_agent_pod *pod,
+                                                           const struct dc_agent_endpoint *to,
                                                            struct dc_err *err);

@@ -15,6 +15,7 @@
 
 #include "base/num.h"
 #include "base/text/json.h"
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
@@ -100,14 +101,19 @@ bool dc_node_is_down(const json_t *node)
            dc_json_find(taints, "key", UNREACHABLE);
 }
 
-bool dc_agent_is_unreachable(const struct dc_view *view, const char *node)
+static bool is_listed(const json_t *by_bundle, const char *bundle, const char *node)
 {
-    return json_object_get(dc_caches_unreachable_nodes(view->caches), node) != NULL;
+    return json_object_get(json_object_get(by_bundle, dc_text(bundle)), node) != NULL;
 }
 
-bool dc_agent_lacks_sandbox(const struct dc_view *view, const char *node)
+bool dc_agent_is_unreachable(const struct dc_view *view, const char *bundle, const char *node)
 {
-    return json_object_get(dc_caches_unsandboxed_nodes(view->caches), node) != NULL;
+    return is_listed(dc_caches_unreachable_nodes(view->caches), bundle, node);
+}
+
+bool dc_agent_lacks_sandbox(const struct dc_view *view, const char *bundle, const char *node)
+{
+    return is_listed(dc_caches_unsandboxed_nodes(view->caches), bundle, node);
 }
 
 /*
@@ -435,8 +441,9 @@ static struct dc_node_rank rank_candidate(const struct dc_view *view,
                                           const struct dc_node_requirements *needs,
                                           const json_t *node, bool has_agent)
 {
-    const bool works = has_agent && !dc_agent_is_unreachable(view, dc_name(node)) &&
-                       !dc_agent_lacks_sandbox(view, dc_name(node));
+    const bool works = has_agent &&
+                       !dc_agent_is_unreachable(view, needs->bundle, dc_name(node)) &&
+                       !dc_agent_lacks_sandbox(view, needs->bundle, dc_name(node));
 
     if (needs->rank)
         return needs->rank(needs->arg, node, works);

@@ -22,9 +22,9 @@ bool dc_node_is_down(const json_t *node);
  * Whether an agent on the node is Ready, but has failed the last check of
  * claims/upkeep/agent_health_checks.h.
  */
-bool dc_agent_is_unreachable(const struct dc_view *view, const char *node);
+bool dc_agent_is_unreachable(const struct dc_view *view, const char *bundle, const char *node);
 /* Whether the node's agent had no sandbox at its last check. Other nodes are then preferred. */
-bool dc_agent_lacks_sandbox(const struct dc_view *view, const char *node);
+bool dc_agent_lacks_sandbox(const struct dc_view *view, const char *bundle, const char *node);
 
 /* Returns the status of Decant's CDIConfig, or NULL. The view must watch that kind. */
 const json_t *dc_workload_settings(struct dc_view *view);

@@ -13,6 +13,7 @@
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
 #include "runtime/names.h"
+#include "sim/neighbours/agent_identity.h"
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/handovers.h"
 #include "sim/neighbours/neighbours.h"
@@ -67,7 +68,6 @@ static struct {
     bool (*serve)(struct sim_call *call);
     void (*watch)(const struct sim_call *call);
     bool released, allows_used_volumes, lacks_sandbox;
-    unsigned bundled; /* The number of bundled pods so far. */
     uint64_t changes, needed_bytes;
 } world;
 
@@ -477,21 +477,14 @@ static void break_call(struct dc_rpc_async *call, enum dc_err_kind kind)
     end_call(call, &err);
 }
 
-static bool has_agent_certificate(const json_t *pod)
-{
-    return is_same(sim_namespace(pod), SYSTEM) ||
-           sim_get(DC_KUBE_SECRET, sim_namespace(pod), "decant-node-tls");
-}
-
 /* Returns the pod at the client's address, if its certificate has the expected name. */
 static const json_t *find_server(const struct dc_rpc_client *client)
 {
-    bool agent = is_same(client->name, "decant-node");
+    const bool is_agent = strstr(client->name, "decant-node");
+    const json_t *pod = sim_find_listener(client->address, is_agent ? NULL : HIDDEN);
 
-    sim_each (pod, DC_KUBE_POD, agent ? NULL : HIDDEN)
-        if (dc_json_text_is(pod, "status.podIP", client->address) &&
-            (!agent || has_agent_certificate(pod)) && dc_json_has_condition(pod, "Ready"))
-            return pod;
+    if (pod && (!is_agent || sim_agent_has_name(pod, client->name)))
+        return pod;
     return sim_reach_reader(client->address, client->name);
 }
 
@@ -564,6 +557,16 @@ static void deliver_call(void *arg)
     bool reads = is_same(rpc->method, "ProbeSource") || is_same(rpc->method, "ListFills");
 
     rpc->pod = sim_uid(pod);
+    if (pod && is_same(rpc->method, "GetInfo")) {
+        const ProtobufCMessage *info = world.released ? NULL : sim_get_agent_info(pod);
+
+        if (info)
+            rpc->events.message(rpc->events.arg, copy_message(info));
+        else
+            (void)dc_fail(&call.err, DC_UNSUPPORTED, 0, "unknown method");
+        end_call(rpc, &call.err);
+        return;
+    }
     if (pod && is_same(rpc->method, "WatchFills")) {
         begin_watch(rpc);
         return;
@@ -721,21 +724,6 @@ void sim_restart_agent(const char *node)
     end_process(get_agent(node));
 }
 
-void sim_create_bundle(const char *ns)
-{
-    for (int i = 1; i <= 2; i++)
-        sim_patch_status(
-            sim_create("{kind: Pod, metadata: {namespace: %s, name: plugin-%d, "
-                       "labels: {" DC_LABEL_BUNDLE ": plugin}, "
-                       "annotations: {" DC_ANNOTATION_AGENT_PORT ": '9444'}}, "
-                       "spec: {nodeName: node-%d, containers: [{name: agent, image: decant}], "
-                       "volumes: [{name: kubelet, hostPath: {path: /var/lib/kubelet}}]}}",
-                       ns, i, i),
-            "{phase: Running, podIP: 203.0.113.%u, conditions: [{type: Ready, status: "
-            "'True'}]}",
-            ++world.bundled);
-}
-
 void sim_use_released_agents(void)
 {
     world.released = true;
@@ -770,6 +758,7 @@ static void begin_run(void)
     world.uploads = sim_keep(json_object());
     sim_erase_handovers();
     sim_erase_sources();
+    sim_erase_agent_identities();
     for (int i = 1; i <= 2; i++) {
         const json_t *pod =
             sim_create("{kind: Pod, metadata: {namespace: " SYSTEM

@@ -10,6 +10,7 @@
  */
 #pragma once
 #include "proto/decant.pb-c.h"
+#include "sim/neighbours/agent_identity.h"
 #include "sim/sim.h"
 
 extern const struct sim_neighbour sim_agent;
@@ -47,11 +48,6 @@ void sim_send_upload(const char *ns, const char *name, const char *content);
 void sim_set_agent_ready(const char *node, bool ready);
 /* Breaks the agent's calls, and fails its fills with AgentRestarted. */
 void sim_restart_agent(const char *node);
-/*
- * Creates pods of the bundle "plugin" on both nodes. They respond once `ns` has the agents'
- * Secret.
- */
-void sim_create_bundle(const char *ns);
 /* Without a sandbox, agents refuse probes, calls to buckets, and fills that have a volume. */
 void sim_set_agents_sandboxed(bool are);
 /* Makes all agents behave like version 0.1, whose errors have no structured fields. */

@@ -9,11 +9,9 @@ TEST(calls_to_many_agents_are_spread_over_time)
     static uint64_t turns_ms[5000];
     struct dc_view view = {.now_ms = 1000};
     struct dc_outcome out = {0};
-    struct dc_agents *agents;
-    struct dc_err err = {0};
+    struct dc_agents *agents = dc_agents_new(NULL);
     unsigned at_once = 0;
 
-    assert_int_equal(dc_agents_new(NULL, &(struct dc_rpc_tls){0}, &agents, &err), 0);
     for (size_t i = 0; i < DC_LEN(turns_ms); i++) {
         out.wake_ms = 0;
         at_once += dc_agents_acquire_call_slot(agents, &view, &turns_ms[i], &out);

@@ -9,7 +9,7 @@
 
 #define FILL "fill-1"
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_endpoint *to,
                           const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                           const struct dc_agent_events *events, struct dc_agent_call **ret,
                           struct dc_err *err);
@@ -24,7 +24,7 @@ int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *p
                           const struct dc_agent_events *events, struct dc_agent_call **ret,
                           struct dc_err *err)
 {
-    (void)agents, (void)pod, (void)req, (void)timeout_ms, (void)err;
+    (void)agents, (void)to, (void)req, (void)timeout_ms, (void)err;
     assert_string_equal(method, "WatchFills");
     stream = *events;
     *ret = (struct dc_agent_call *)&stream; /* Never dereferenced. */
@@ -89,7 +89,7 @@ TEST(responses_and_stream_updates_can_arrive_in_any_order)
         /* It ran earlier, and the agent has forgotten it. */
         {"the response precedes the watch", {ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED},
     };
-    const struct dc_agent_pod pod = {.address = "192.0.2.1", .port = 8443};
+    const struct dc_agent_pod pod = {.node = "node-1", .address = "192.0.2.1", .port = 8443};
     const struct dc_err ok = {0};
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {

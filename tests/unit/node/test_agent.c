@@ -40,6 +40,30 @@ static struct t_server *serve(struct t_reply *reply)
     return t_server_start(reply, 1);
 }
 
+TEST(reports_its_node_version_and_every_feature)
+{
+    const Decant__V1alpha1__GetInfoRequest req = DECANT__V1ALPHA1__GET_INFO_REQUEST__INIT;
+    const ProtobufCEnumDescriptor *known = &decant__v1alpha1__agent_feature__descriptor;
+    ProtobufCMessage *msg = NULL;
+    struct agent_fixture f;
+    unsigned features = 0;
+
+    agent_setup(&f);
+    agent_start(&f);
+    assert_int_equal(dc_rpc_call(f.client, &decant__v1alpha1__fills__descriptor, "GetInfo",
+                                 &req.base, 60000, &msg, NULL, &(struct dc_err){0}),
+                     0);
+    const Decant__V1alpha1__AgentInfo *info = (const void *)msg;
+
+    assert_string_equal(info->node, "node-1");
+    assert_string_equal(info->version, DECANT_VERSION);
+    for (size_t i = 0; i < info->n_features; i++)
+        features |= 1u << info->features[i];
+    assert_int_equal(features, (1u << known->n_values) - 2);
+    protobuf_c_message_free_unpacked(msg, NULL);
+    agent_teardown(&f);
+}
+
 TEST(filesystem_volume_is_populated)
 {
     struct t_reply reply = {0};

@@ -262,14 +262,14 @@ static void refuse_probe(struct dc_observed *o)
       NO_SANDBOX(fill))                                                                        \
     X(no_sandbox_to_probe, resolve, REST, Resolving, "WorkerTemplateMissing", refuse_probe(o)) \
     X(no_sandbox_a_pod_probes, resolve, REST, Resolving, "InternalError", refuse_probe(o);     \
-      o->class.lacks_sandbox = o->worker.has_template = true)                                  \
+      o->class.has_unfit_agent = o->worker.has_template = true)                                \
     X(no_sandbox_source_fixed, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",    \
       NO_SANDBOX(probe);                                                                       \
-      o->class.lacks_sandbox = true)                                                           \
+      o->class.has_unfit_agent = true)                                                         \
     X(no_sandbox_known, unlisted, CREATE_TEMPORARY_PVC, Provisioning, "DirectModeFailed",      \
-      o->class.lacks_sandbox = o->worker.has_template = true)                                  \
+      o->class.has_unfit_agent = o->worker.has_template = true)                                \
     X(no_sandbox_no_volume, unlisted, REST, Pending, "NoMarkedVolume",                         \
-      o->class.lacks_sandbox = o->worker.has_template = o->class.is_static = true;             \
+      o->class.has_unfit_agent = o->worker.has_template = o->class.is_static = true;           \
       o->class.fillable_volume = "")                                                           \
     X(volume_hangs, running, REST, Filling, "WaitingForStorage",                               \
       o->fill.download_waits = "no write completes";                                           \

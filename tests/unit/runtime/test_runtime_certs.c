@@ -64,7 +64,7 @@ static void begin(struct begun *b, const struct t_reply *script, size_t n)
         .settled = on_settled,
         .arg = b,
     };
-    assert_int_equal(dc_certs_new(&spec, &b->certs, &err), 0);
+    b->certs = dc_certs_new(&spec);
     assert_false(dc_certs_settled(b->certs));
     /* No request before it is the leader. */
     assert_int_equal(t_server_requests(b->kube.server), 0);

@@ -101,11 +101,19 @@ static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memor
     }
 }
 
+static void record_unfit_agent(const struct dc_view *v, struct dc_ex_memory *m)
+{
+    (void)snprintf(m->unfit_agent_uid, sizeof m->unfit_agent_uid, "%s",
+                   dc_agent_answer(v)->pod_uid);
+}
+
 /*
- * The agent lacks StartExport, but may still run this job for a controller of its own version.
- * So the plan must cancel the job, or replace the worker pod, before it releases the volume.
+ * The agent cannot take the request, but may still run this job for a controller of its own
+ * version. So the plan must cancel the job, or replace the worker pod, before it releases the
+ * volume.
  */
-static void record_outdated_agent(const struct dc_view *v, struct dc_ex_memories *memories)
+static void record_outdated_agent(const struct dc_view *v, struct dc_ex_memories *memories,
+                                  const struct dc_err *err)
 {
     struct dc_ex_memory *m = &memories->all[memories->turn];
 
@@ -113,7 +121,12 @@ static void record_outdated_agent(const struct dc_view *v, struct dc_ex_memories
     m->served = memories->by_worker ? DC_EX_STOPPED : DC_EX_UNKNOWN;
     m->outdated = !memories->by_worker;
     m->silent_s = 0;
-    dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+    if (err->kind == DC_UNSUPPORTED) {
+        dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+        return;
+    }
+    record_unfit_agent(v, m);
+    dc_ex_record_failure(&m->failure, v, "DirectModeFailed", err->msg);
 }
 
 static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__FillError *error,
@@ -128,7 +141,7 @@ static void record_failed_job(const struct dc_view *v, const Decant__V1alpha1__F
         return;
     m->refused = m->refused || error->refused_by[0];
     if (dc_err_problem(&err) == DC_PROBLEM_NEEDS_WORKER) {
-        m->lacks_sandbox = true;
+        record_unfit_agent(v, m);
         reason = "DirectModeFailed";
     }
     dc_ex_record_failure(&m->failure, v, reason, error->message);
@@ -171,8 +184,9 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
 
     if (!reply) {
         record_end_of_reading(v, NULL, memories->generation, m);
-        if (answer && answer->err.kind == DC_UNSUPPORTED)
-            record_outdated_agent(v, memories);
+        if (answer && (answer->err.kind == DC_UNSUPPORTED ||
+                       dc_err_problem(&answer->err) == DC_PROBLEM_NEEDS_WORKER))
+            record_outdated_agent(v, memories, &answer->err);
         else if (answer)
             record_unreachable_agent(v, memories, &answer->err, out);
         else if (v->last_error) /* The call could not be sent. */

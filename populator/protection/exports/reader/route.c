@@ -49,6 +49,12 @@ enum dc_ex_route dc_ex_choose_route(const struct dc_ex_route_facts *f)
 
 /* --- The facts --- */
 
+/* An upgrade replaces the agent's pod, so its successor is tried again. */
+static bool has_unfit_agent(struct dc_view *v, const struct dc_ex_memory *m)
+{
+    return m->unfit_agent_uid[0] && dc_view_by_uid(v, DC_KUBE_POD, m->unfit_agent_uid);
+}
+
 /* Returns why the driver needs a worker pod, or NULL if a node agent can read the volume. */
 static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume,
                                  const struct dc_permitted_routes *permitted)
@@ -61,8 +67,8 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
         return "is not enabled for direct mode";
     if (permitted->mode == DC_MODE_KNOWN && volume->memory->refused)
         return "has rejected the node agent";
-    if (volume->memory->lacks_sandbox && dc_worker_template(v))
-        return "has an agent without a sandbox";
+    if (has_unfit_agent(v, volume->memory) && dc_worker_template(v))
+        return "has an agent that lacks a sandbox or a feature";
     if (needs_attach && !permitted->read_lock)
         return "requires VolumeAttachments";
     if (needs_attach && dc_work_runtime(c->work)->lacks_read_fence)

@@ -73,6 +73,7 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
 static void observe_agent(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const char *driver = dc_json_text_or_empty(volume->volume, "spec.csi.driver");
+    const struct dc_ex_context *c = v->context;
     struct dc_ex_observed *o = &volume->observed;
 
     if (o->node[0]) {
@@ -82,6 +83,9 @@ static void observe_agent(struct dc_view *v, struct dc_ex_volume *volume)
     } else if (o->choice[0]) { /* A chosen agent is always ready. */
         (void)dc_find_agent_on_node(v, volume->bundle, o->choice, &volume->agent);
     }
+    if (o->agent_ready)
+        (void)snprintf(volume->agent_name, sizeof volume->agent_name, "%s",
+                       dc_agents_get_endpoint(c->agents, &volume->agent).peer_name);
 }
 
 static void observe_read_lock(struct dc_view *v, struct dc_ex_volume *volume)

@@ -54,8 +54,9 @@ struct dc_ex_memory {
     /* When the agent reported that it has read the whole volume (monotonic), or 0. */
     uint64_t read_ms;
 
-    bool lacks_sandbox; /* The agent has refused the job, because it has no sandbox. */
-    bool refused;       /* The CSI driver refused the node agent. */
+    /* The pod of an agent that lacks a sandbox or a feature for the job, or "". */
+    char unfit_agent_uid[DC_UID_SIZE];
+    bool refused; /* The CSI driver refused the node agent. */
     bool
         snapshot_failed; /* The CSI driver did not take or restore the snapshot for a worker. */
     int64_t silent_s;    /* Since when calls to the agent have been failing, or 0. */
@@ -128,6 +129,7 @@ struct dc_ex_volume {
     bool is_protected;  /* No pod writes to the PVC, even while nobody watches the pods. */
     const char *bundle; /* The agent's bundle (the CSI driver that embeds it), or "". */
     struct dc_agent_pod agent; /* The agent on observed.node or the worker pod, if ready. */
+    char agent_name[DC_AGENT_NAME_SIZE]; /* In the node agent's certificate, or "". */
     struct {
         const json_t *pod, *claim, *volume;
         struct dc_worker_report report;

@@ -28,7 +28,7 @@
  * volumes.
  */
 #define LONG_CALL_MS 1800000u
-/* After this time, an export asks an agent again that had no sandbox. */
+/* After this time, an export asks an agent again that had no sandbox, or lacked a feature. */
 #define POD_S 600
 
 const char *dc_ex_push_reason(const char *reason)
@@ -154,16 +154,24 @@ static bool choose_callee(struct dc_view *v, const json_t *export, struct dc_ex_
                           uint32_t timeout_ms, struct dc_agent_pod *ret,
                           struct dc_ex_failure *failure, struct dc_outcome *out)
 {
-    const json_t *agents = dc_ready_agents(v, dc_choose_any_bundle(v));
+    const bool has_own_agents = dc_count_agents(v, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0;
+    const json_t *agents = dc_ready_agents(v, has_own_agents ? DC_OWN_AGENTS : bucket->bundle);
 
-    bucket->has_called_pod = dc_ex_now(v) < bucket->pod_until_s && dc_worker_template(v);
+    bucket->has_called_pod = (dc_ex_now(v) < bucket->pod_until_s ||
+                              (!has_own_agents && json_array_size(agents) == 0)) &&
+                             dc_worker_template(v);
     if (bucket->has_called_pod)
         return dc_ex_acquire_bucket_pod(v, dc_namespace(export), timeout_ms, ret, failure, out);
     if (dc_agent_pod_ready(
             json_array_get(agents, bucket->agent % DC_MAX(json_array_size(agents), 1u)), ret))
         return true;
-    dc_ex_fail_step(failure, v, "NoAgent",
-                    "no decant-node agent is ready: check the decant-node DaemonSet", out);
+    dc_ex_fail_step(
+        failure, v, "NoAgent",
+        has_own_agents
+            ? "no decant-node agent is ready: check the decant-node DaemonSet"
+            : "calls to the bucket need the decant-node DaemonSet or the PodTemplate "
+              "decant-worker: apply deploy/worker (Helm: set worker.enabled=true)",
+        out);
     return false;
 }
 
@@ -216,7 +224,6 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
     /* Every agent implements StoreObject, so there DC_UNSUPPORTED is an ordinary error. */
     const bool is_outdated = err->kind == DC_UNSUPPORTED && v->step != DC_EX_STEP_MANIFESTS;
 
-    bucket->outdated = is_outdated ? bucket->outdated + 1 : 0;
     if (answer->reply)
         return answer->reply;
     bucket->agent++;
@@ -225,13 +232,11 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
         bucket->pod_until_s = dc_ex_now(v) + POD_S;
         return NULL;
     }
-    if (is_outdated &&
-        bucket->outdated < dc_count_agents(v, dc_choose_any_bundle(v), DC_ANY_NODE, true))
-        return NULL;
-    bucket->outdated = 0;
     bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
     if (is_outdated)
         dc_ex_record_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+    else if (dc_err_problem(err) == DC_PROBLEM_NEEDS_WORKER)
+        dc_ex_record_failure(failure, v, "WorkerTemplateMissing", err->msg);
     else
         dc_ex_record_failure(failure, v, dc_ex_push_reason(dc_err_reason(err->kind)), err->msg);
     return NULL;

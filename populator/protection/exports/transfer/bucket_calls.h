@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * exports/transfer/bucket_calls.h - a destination's credentials, and bucket operations that
- * need no volume and can run on any node agent, or else in a worker pod.
+ * need no volume. They run on Decant's own agents, or else on the bundle that reads the export's
+ * volumes, or else in a worker pod.
  *
  * spec.destination specifies a bucket or registry in the same way as an Import, with the same
  * Secrets.
@@ -26,8 +27,9 @@ struct dc_ex_bucket {
     struct dc_credentials credentials;
     bool has_credentials; /* The credentials are loaded, and nothing has failed since. */
     unsigned agent;       /* The index of the ready agent to call. */
-    unsigned outdated; /* The number of consecutive agents that did not implement the method. */
-    /* Until when calls go to a worker pod, because an agent had no sandbox (Unix seconds). */
+    /* A bundle that gets the credentials anyway, because it pushes a volume, or "". */
+    char bundle[DC_BUNDLE_SIZE];
+    /* Until when calls go to a worker pod, because an agent could not do one (Unix seconds). */
     int64_t pod_until_s;
     bool has_called_pod; /* The call in progress went to that pod. */
 };
@@ -67,8 +69,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
                           struct dc_outcome *out);
 /*
  * Returns the reply to dc_ex_call_any_agent(), or NULL on failure, after which the next call
- * goes to another agent. Errors are recorded in `failure`. An unimplemented method counts only
- * once no ready agent has it, and is recorded as AgentOutdated.
+ * goes to another agent. Errors are recorded in `failure`.
  */
 const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bucket *bucket,
                                               struct dc_ex_failure *failure);

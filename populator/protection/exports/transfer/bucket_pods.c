@@ -33,11 +33,15 @@ bool dc_ex_acquire_bucket_pod(struct dc_view *v, const char *ns, uint32_t timeou
         return true;
     }
     p->wanted_until_ms = v->now_ms + WANTED_MS;
-    (void)snprintf(text, sizeof text,
-                   "the decant-node agent cannot sandbox untrusted data, so a worker pod calls "
-                   "the bucket. Waiting for that pod%s%.350s",
-                   p->pod.reason ? ": " : "", p->pod.reason ? p->pod.message : "");
-    dc_ex_fail_step(failure, v, p->pod.reason ? p->pod.reason : "DirectModeFailed", text, out);
+    if (p->pod.reason) {
+        (void)snprintf(text, sizeof text,
+                       "waiting for the worker pod that calls the bucket: %.350s",
+                       p->pod.message);
+        dc_ex_fail_step(failure, v, p->pod.reason, text, out);
+    } else {
+        dc_view_subscribe(v, ns);
+        dc_wake_in(out, WANTED_MS / 2);
+    }
     return false;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/transfer/bucket_pods.h - runs the worker pods that call buckets when agents have no
- * sandbox. See shared/worker_pod/call_pod.h.
+ * exports/transfer/bucket_pods.h - runs the worker pods that call buckets when no agent
+ * can. See shared/worker_pod/call_pod.h.
  */
 #pragma once
 #include "exports/controller.h"
@@ -11,7 +11,8 @@ extern const struct dc_reconciler dc_ex_bucket_pod_reconciler;
 
 /*
  * Gets the namespace's pod for a call that takes at most `timeout_ms`. If it is not ready, has
- * it started, records why the export waits, and returns false.
+ * it started and returns false. The export is then woken when it is ready, and `failure` records
+ * why it cannot start.
  */
 bool dc_ex_acquire_bucket_pod(struct dc_view *v, const char *ns, uint32_t timeout_ms,
                               struct dc_agent_pod *ret, struct dc_ex_failure *failure,

@@ -589,12 +589,7 @@ static void handle_manifests_response(struct dc_view *v, struct push_state *s,
     if (s->found_manifests)
         return;
     if (!dc_ex_get_agent_reply(v, &s->bucket, failure)) {
-        /*
-         * Check again who owns the prefix, unless the agent was merely too old and the next one
-         * is tried.
-         */
-        if (s->bucket.outdated == 0)
-            s->reservation = PREFIX_UNKNOWN;
+        s->reservation = PREFIX_UNKNOWN; /* Check again who owns the prefix. */
         return;
     }
     complete_backup(v, s, failure);
@@ -657,6 +652,8 @@ static void apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volu
     const enum dc_ex_action action = volume->plan.action;
     struct dc_ex_failure *failure = &volume->memory->failure;
 
+    if (volume->bundle[0] && !volume->observed.worker.wanted)
+        (void)snprintf(s->bucket.bundle, sizeof s->bucket.bundle, "%s", volume->bundle);
     if (action == DC_EX_READ_CREDENTIALS)
         dc_ex_read_credentials(x->view, x->object, &s->bucket, failure, out);
     else if (action == DC_EX_RESERVE_PREFIX)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/sandbox.h - keeps work away from agents that have no sandbox.
+ * observe/unfit_agents.h - keeps work away from agents that cannot do it.
  *
- * The agents' health checks normally report that in advance. If not, the agent refuses the
- * probe or the fill. Without the worker PodTemplate, the agent is simply asked again.
+ * The health checks normally report a missing sandbox in advance. Otherwise, and if the agent
+ * lacks a feature, the probe or the fill is refused. Without the worker PodTemplate, the agent is simply asked again.
  */
 #pragma once
 #include "observe/observation.h"
@@ -15,4 +15,5 @@
 bool dc_must_avoid_agents(struct dc_view *view, struct dc_entry *e,
                           const struct dc_observation *s, const char *bundle, const char *node);
 /* Turns direct mode off if so, and returns that result. Call after observing the class. */
-bool dc_observe_sandbox(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
+bool dc_observe_unfit_agents(struct dc_view *view, struct dc_entry *e,
+                             struct dc_observation *s);
