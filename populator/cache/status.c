@@ -9,6 +9,7 @@
 #include "base/time/clock.h"
 #include "cache/observe.h"
 #include "plan/plan.h"
+#include "runtime/condition.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/cache_pvc.h"
 
@@ -58,9 +59,7 @@ static bool lacks_version(const json_t *import)
     const json_t *probed = dc_json_condition(import, "Probed");
 
     return dc_json_text_is(probed, "status", "True") &&
-           dc_json_int(probed, "observedGeneration") ==
-               dc_json_int(import, "metadata.generation") &&
-           !dc_json_bool(import, "status.cacheable");
+           dc_describes_generation(probed, import) && !dc_json_bool(import, "status.cacheable");
 }
 
 static json_t *build_state_fields(const char *state, const char *message)

@@ -51,3 +51,9 @@ const json_t *dc_readiness_find_unmet(const json_t *operation)
 
     return dc_json_text_is(condition, "status", "True") ? NULL : condition;
 }
+
+bool dc_describes_generation(const json_t *report, const json_t *object)
+{
+    return dc_json_int(report, "observedGeneration") ==
+           dc_json_int(object, "metadata.generation");
+}

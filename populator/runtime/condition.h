@@ -23,3 +23,6 @@ void dc_condition_remove(json_t *status, const char *type);
 
 /* Returns the condition WorkloadReady if it is Unknown or False, and otherwise NULL. */
 const json_t *dc_readiness_find_unmet(const json_t *operation);
+
+/* Whether the observedGeneration of a status or a condition equals the object's generation. */
+bool dc_describes_generation(const json_t *report, const json_t *object);

@@ -14,6 +14,7 @@
 #include "base/volume/claim_size.h"
 #include "registry/reference.h"
 #include "rpc/fill_error.h"
+#include "runtime/condition.h"
 #include "shared/agent_client/error_json.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"
@@ -266,9 +267,7 @@ static bool has_final_probe_result(const json_t *import)
 {
     const json_t *probed = get_condition(import);
 
-    return probed &&
-           dc_json_int(probed, "observedGeneration") ==
-               dc_json_int(import, "metadata.generation") &&
+    return probed && dc_describes_generation(probed, import) &&
            (dc_json_text_is(probed, "status", "True") ||
             !dc_failure_is_temporary(dc_json_text_or_empty(probed, "reason"), false));
 }
@@ -418,8 +417,7 @@ static json_t *make_source_status(const struct dc_probe_findings *probe)
 json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now)
 {
-    bool fresh = dc_json_int(get_condition(import), "observedGeneration") ==
-                 dc_json_int(import, "metadata.generation");
+    bool fresh = dc_describes_generation(get_condition(import), import);
     bool keeps =
         probe->state != DC_PROBE_OK && probe->retryable && fresh && get_condition(import);
     dc_autojson json_t *status =

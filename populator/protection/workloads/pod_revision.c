@@ -9,6 +9,7 @@
 
 #include "base/text/text_list.h"
 #include "kube/object.h"
+#include "runtime/condition.h"
 #include "runtime/stop_names.h"
 #include "workloads/workload.h"
 
@@ -68,8 +69,7 @@ static const json_t *get_template(const json_t *revision)
 static bool is_up_to_date(const json_t *set, const json_t *revision)
 {
     return dc_json_text_is(set, "status.updateRevision", dc_name(revision)) &&
-           dc_json_int(set, "status.observedGeneration") ==
-               dc_json_int(set, "metadata.generation");
+           dc_describes_generation(json_object_get(set, "status"), set);
 }
 
 static json_t *copy_template(const json_t *workload, const json_t *revision)

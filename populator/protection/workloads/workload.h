@@ -28,7 +28,7 @@ bool dc_workload_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 /* Describes the source for messages, as in "StatefulSet db" or "the selector". */
 const char *dc_workload_source_text(const json_t *source, char ret[DC_WORKLOAD_SOURCE_SIZE]);
 
-/* Whether the controller of a workload or PodDisruptionBudget has seen its present spec. */
+/* Whether the controller of an object, such as a workload, has seen its present spec. */
 bool dc_is_generation_observed(const json_t *object);
 
 #define DC_WORKLOAD_SELECTOR_SIZE 65536 /* Larger than any selector that the CRD allows. */

@@ -79,6 +79,7 @@ static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
     {"it belongs to another workload", SET_POD("b", "v1") "b.metadata.ownerReferences=[]", "v2 data"},
     {"its revision does", "v2.metadata.ownerReferences=[]", "v3 data"},
     {"its revision is gone", "v2=null", "v3 data"},
+    {"it is gone during an update", "v2=null db.status.updateRevision=v3", "v3 data"},
     {"both revisions are gone", SET_POD("b", "v1") "v1=null v2=null", "v3 data"},
     {"its revision has no template", "v2.data=null", "v3 data"},
     {"an empty name is not requested",

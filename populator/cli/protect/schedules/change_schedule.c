@@ -22,6 +22,7 @@
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
 #include "schedules/scheduled_snapshot.h"
+#include "workloads/workload.h"
 
 #define SET_UP_HINT \
     "To set one up, specify a workload such as statefulset/NAME, deployment/NAME or pvc/NAME"
@@ -208,8 +209,7 @@ static enum cli_progress check_observed(void *arg, struct dc_buf *state, struct 
     if (cli_get(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &c->changed, err) !=
         DC_KUBE_DONE)
         return CLI_FAILED;
-    if (dc_json_int(c->changed, "status.observedGeneration") >=
-        dc_json_int(c->changed, "metadata.generation"))
+    if (dc_is_generation_observed(c->changed))
         return CLI_DONE;
     cli_describe_step(state, "waiting for the controller");
     return CLI_WAITS;

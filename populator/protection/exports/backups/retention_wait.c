@@ -4,6 +4,7 @@
 
 #include "exports/bucket_layout.h"
 #include "exports/controller.h"
+#include "runtime/condition.h"
 #include "schedules/retention_change.h"
 
 #define WAIT_S (24 * 3600)
@@ -15,8 +16,7 @@
 static const json_t *find_applied_rules(const json_t *export, const json_t *stored_rules)
 {
     const json_t *applied = dc_json_at(export, "status.appliedRetention");
-    const bool is_observed = dc_json_int(export, "status.observedGeneration") ==
-                             dc_json_int(export, "metadata.generation");
+    const bool is_observed = dc_describes_generation(json_object_get(export, "status"), export);
 
     if (applied)
         return applied;
