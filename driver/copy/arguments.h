@@ -66,7 +66,7 @@ int copy_parse_object_source(const char *word, struct copy_source *src, struct d
 int copy_load_bucket_credentials(const struct copy_settings *s, struct copy_source *src,
                                  struct dc_err *err);
 
-int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err);
+void copy_add_session_token(const char *token, struct copy_source *src);
 
 /* --- SOURCE is a tree of files --- */
 

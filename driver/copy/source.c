@@ -151,21 +151,18 @@ int copy_parse_object_source(const char *word, struct copy_source *src, struct d
 }
 
 /* The session token is sent as an ordinary signed header. */
-int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err)
+void copy_add_session_token(const char *token, struct copy_source *src)
 {
     size_t n = 0;
 
     while (src->spec.headers && src->spec.headers[n])
         n++;
-    src->headers = calloc(n + 2, sizeof *src->headers);
-    src->token = dc_asprintf("x-amz-security-token: %s", token);
-    if (!src->headers || !src->token)
-        return dc_fail(err, DC_NO_MEMORY, 0, "session token");
+    src->headers = dc_xcalloc(n + 2, sizeof *src->headers);
+    src->token = dc_xasprintf("x-amz-security-token: %s", token);
     src->headers[0] = src->token;
     for (size_t i = 0; i < n; i++)
         src->headers[i + 1] = src->spec.headers[i];
     src->spec.headers = src->headers;
-    return 0;
 }
 
 /*
@@ -265,8 +262,8 @@ int copy_load_bucket_credentials(const struct copy_settings *s, struct copy_sour
     if (!aws.key_id && obtain_aws_keys(&aws, src, &why) != 0)
         (void)snprintf(src->credentials_hint, sizeof src->credentials_hint,
                        "no keys were sent: %.480s", why.msg);
-    if (aws.token && copy_add_session_token(aws.token, src, err) != 0)
-        return -1;
+    if (aws.token)
+        copy_add_session_token(aws.token, src);
     src->spec.user = src->user = dc_steal(aws.key_id);
     src->spec.password = src->password = dc_steal(aws.secret);
     return 0;

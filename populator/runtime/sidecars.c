@@ -5,18 +5,18 @@
  */
 #include "runtime/sidecars.h"
 
-static bool set_unless_present(json_t *metadata, const char *map, const char *key,
+static void set_unless_present(json_t *metadata, const char *map, const char *key,
                                const char *value)
 {
-    return json_object_get(json_object_get(metadata, "labels"), key) ||
-           json_object_get(json_object_get(metadata, "annotations"), key) ||
-           dc_json_put(dc_json_object_at(metadata, map), key, json_string(value));
+    if (!json_object_get(json_object_get(metadata, "labels"), key) &&
+        !json_object_get(json_object_get(metadata, "annotations"), key))
+        dc_json_put(dc_json_object_at(metadata, map), key, json_string(value));
 }
 
-bool dc_opt_out_of_meshes(json_t *metadata)
+void dc_opt_out_of_meshes(json_t *metadata)
 {
-    return set_unless_present(metadata, "labels", "sidecar.istio.io/inject", "false") &&
-           set_unless_present(metadata, "annotations", "linkerd.io/inject", "disabled");
+    set_unless_present(metadata, "labels", "sidecar.istio.io/inject", "false");
+    set_unless_present(metadata, "annotations", "linkerd.io/inject", "disabled");
 }
 
 json_t *dc_find_worker_container(const json_t *spec)

@@ -5,11 +5,8 @@
 #pragma once
 #include "base/text/json.h"
 
-/*
- * Opt a pod out of Istio and Linkerd injection, unless its metadata already configures that.
- * Returns false if out of memory.
- */
-bool dc_opt_out_of_meshes(json_t *metadata);
+/* Opt a pod out of Istio and Linkerd injection, unless its metadata configures that. */
+void dc_opt_out_of_meshes(json_t *metadata);
 
 /* Return the borrowed container that has a port named "fills", or else the first one. */
 json_t *dc_find_worker_container(const json_t *spec);

@@ -287,9 +287,8 @@ static int describe_source(const struct dc_action_run *run,
     return dc_source_message_check(ret, err);
 }
 
-static int describe_volume(const struct dc_action_run *run, const json_t *volume,
-                           const struct dc_agent_pod *callee, struct dc_volume_message *ret,
-                           struct dc_err *err)
+static void describe_volume(const struct dc_action_run *run, const json_t *volume,
+                            const struct dc_agent_pod *callee, struct dc_volume_message *ret)
 {
     const struct dc_credentials *secrets = &run->entry->secrets.values;
     bool copied = volume == run->s->copied;
@@ -309,7 +308,7 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
         objects.stage = copied ? secrets->copied_stage : secrets->stage;
         objects.publish = copied ? secrets->copied_publish : secrets->publish;
     }
-    return dc_volume_message(&objects, ret, err);
+    dc_volume_message(&objects, ret);
 }
 
 /* --- Probe --- */
@@ -432,15 +431,14 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
         dc_check_may_write(s->volume, run->action->permit, err) != 0)
         return -1;
     if (find_agent_to_call(run, &pod, err) != 0 ||
-        (!run->action->without_volume &&
-         describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
         describe_source(run, &directories, &source, err) != 0)
         return -1;
+    if (!run->action->without_volume)
+        describe_volume(run, s->volume, &pod, &volume);
     if (remote) {
         dc_source_message_remote(remote, &source);
     } else if (s->copied) {
-        if (describe_volume(run, s->copied, &pod, &copied, err) != 0)
-            return -1;
+        describe_volume(run, s->copied, &pod, &copied);
         dc_source_message_copy(&copied.volume, &source);
     } else if (dc_source_is_upload(s)) {
         (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns,
@@ -532,9 +530,9 @@ static int start_second_agent(struct dc_action_run *run, struct dc_err *err)
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_agent_pod pod;
 
-    if (find_second_agent(run, &pod, err) != 0 ||
-        describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
+    if (find_second_agent(run, &pod, err) != 0)
         return -1;
+    describe_volume(run, run->s->copied, &pod, &copied);
     to.mode = get_volume_mode(run->s->volume);
     volume.volume = &copied.volume;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;

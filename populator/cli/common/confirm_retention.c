@@ -48,7 +48,7 @@ int cli_confirm_retention(const struct cli_settings *s, const json_t *export, js
     dc_autojson json_t *rules = dc_describe_retention(spec, status),
                        *names = dc_list_expiring_backups(rules, status);
 
-    if (!is_patched || !names || !dc_make_confirmation(export, rules, confirmation))
+    if (!is_patched || !dc_make_confirmation(export, rules, confirmation))
         return dc_fail(
             err, DC_CORRUPT, 0,
             "cannot tell which backups this deletes, because VolumeExport %s is incomplete",

@@ -112,8 +112,7 @@ static void copy_mount_options(const json_t *volume, struct dc_volume_message *m
     m->volume.n_mount_options = json_array_size(options);
 }
 
-int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret,
-                      struct dc_err *err)
+void dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret)
 {
     const json_t *volume = objects->volume, *csi = dc_json_at(volume, "spec.csi");
     const json_t *modes = dc_json_at(volume, "spec.accessModes");
@@ -144,8 +143,6 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     v->temporary = objects->temporary;
     build_map_fields(objects, v);
     copy_mount_options(volume, ret);
-    (void)err;
-    return 0;
 }
 
 void dc_volume_message_done(struct dc_volume_message *m)

@@ -27,7 +27,6 @@ struct dc_volume_message {
     Decant__V1alpha1__Volume volume;
 };
 
-/* Builds the Volume message for a PV. Fails only with DC_NO_MEMORY. */
-int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret,
-                      struct dc_err *err);
+/* Builds the Volume message for a PV. */
+void dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret);
 void dc_volume_message_done(struct dc_volume_message *m);

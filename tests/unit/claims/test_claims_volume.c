@@ -32,9 +32,8 @@ TEST(a_csi_pv_is_converted_to_an_agent_request)
         parse("{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"1Mi\"}}}}");
     const struct dc_volume_objects objects = {.volume = volume, .claim = claim};
     struct dc_volume_message m;
-    struct dc_err err = {0};
 
-    assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
+    dc_volume_message(&objects, &m);
     assert_string_equal(m.volume.driver, "d");
     assert_string_equal(m.volume.volume_handle, "h");
     assert_string_equal(m.volume.pv_name, "v");
@@ -76,7 +75,7 @@ TEST(the_request_carries_publish_context_secrets_and_pod_info)
                                         .pod = pod,
                                         .stage = c.stage,
                                         .publish = c.publish};
-    assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
+    dc_volume_message(&objects, &m);
 
     uint8_t wire[1024];
     size_t len = decant__v1alpha1__volume__get_packed_size(&m.volume);
@@ -96,7 +95,7 @@ TEST(the_request_carries_publish_context_secrets_and_pod_info)
     dc_volume_message_done(&m);
 
     json_object_set_new(json_object_get(driver, "spec"), "podInfoOnMount", json_false());
-    assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
+    dc_volume_message(&objects, &m);
     /* Strict drivers reject fields that they did not ask for. */
     assert_int_equal(m.volume.n_pod_info, 0);
     dc_volume_message_done(&m);
@@ -110,9 +109,8 @@ TEST(a_pv_without_csi_is_described_by_its_name)
         parse("{\"metadata\":{\"name\":\"v\"},\"spec\":{\"local\":{}}}");
     const struct dc_volume_objects objects = {.volume = local};
     struct dc_volume_message m;
-    struct dc_err err = {0};
 
-    assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
+    dc_volume_message(&objects, &m);
     assert_string_equal(m.volume.volume_handle, "v");
     dc_volume_message_done(&m);
 }

@@ -113,7 +113,7 @@ static json_t *make_pod(struct class_test *p, const json_t *claim, const char *t
     const json_t *worker = dc_json_at(p->template, "template.spec");
     dc_autojson json_t *metadata = json_object();
 
-    (void)dc_opt_out_of_meshes(metadata);
+    dc_opt_out_of_meshes(metadata);
     return json_pack(
         "{sO s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss sb}}]}}", "metadata", metadata,
         "spec", "restartPolicy", "Never", "automountServiceAccountToken", 0,

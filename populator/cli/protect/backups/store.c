@@ -105,7 +105,7 @@ static int resolve_local_directory(struct backups_store *store,
 }
 
 /* Takes over what was read from Secrets and ConfigMaps. */
-static int use_cluster_credentials(struct backups_store *store, struct dc_err *err)
+static void use_cluster_credentials(struct backups_store *store)
 {
     struct dc_credentials *c = &store->export.credentials;
     struct copy_source *to = &store->credentials;
@@ -115,7 +115,7 @@ static int use_cluster_credentials(struct backups_store *store, struct dc_err *e
     if (c->key)
         to->spec.key = to->key = dc_steal(c->key);
     if (!c->user)
-        return 0;
+        return;
     free(to->user);
     dc_secret_free(&to->password);
     to->spec.user = to->user = dc_steal(c->user);
@@ -123,8 +123,8 @@ static int use_cluster_credentials(struct backups_store *store, struct dc_err *e
     (void)snprintf(to->credentials_hint, sizeof to->credentials_hint,
                    "the credentials are from Secret %s",
                    dc_json_text_or_empty(store->export.destination, "s3.secretRef"));
-    return c->n_headers > 0 ? copy_add_session_token(strchr(c->header[0], ' ') + 1, to, err)
-                            : 0;
+    if (c->n_headers > 0)
+        copy_add_session_token(strchr(c->header[0], ' ') + 1, to);
 }
 
 /*
@@ -162,7 +162,8 @@ static int resolve_url_and_secrets(struct backups_store *store, struct dc_err *e
         store->code = backups_read_secrets(store->settings, &store->export, err);
     if (store->code != COPY_EXIT_OK || resolve_url(store, err) != 0)
         return -1;
-    return use_cluster_credentials(store, err);
+    use_cluster_credentials(store);
+    return 0;
 }
 
 /*
@@ -182,9 +183,9 @@ static int use_export_credentials(struct backups_store *store, struct dc_err *er
     const bool has_secret = store->export.credentials.user != NULL;
     struct copy_source *to = &store->credentials;
 
-    if (copy_apply_access_options(&store->settings->credentials, to, err) != 0 ||
-        use_cluster_credentials(store, err) != 0)
+    if (copy_apply_access_options(&store->settings->credentials, to, err) != 0)
         return -1;
+    use_cluster_credentials(store);
     /*
      * Anyone who can edit the VolumeExport chooses its server, so send the local AWS
      * credentials only to Amazon.

@@ -57,7 +57,7 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                                   volume->memory->reader.certificate, &reader);
         request->remote = &reader.remote;
     } else {
-        (void)dc_volume_message(&objects, &message, &out->failure);
+        dc_volume_message(&objects, &message);
         request->volume = &message.volume;
     }
     request->export_id = volume->id;
