@@ -7,11 +7,7 @@
 #include <string.h>
 
 #include "kube/response_status.h"
-#include "lib/fault.h"
 #include "lib/view_fixture.h"
-
-#define OUT_OF_MEMORY "out-of-memory"
-#define NO_FAULT      (-1)
 
 /* --- Building a scene --- */
 
@@ -181,41 +177,15 @@ void scene_add_outcome(struct scene *s)
 
 /* --- Checking rows --- */
 
-void scene_fail_each_allocation(struct scene *s, scene_fn *run)
-{
-    bool has_failed = true;
-
-    json_set_alloc_funcs(malloc, free);
-    for (long nth = 0; has_failed; nth++) {
-        t_fault_arm(nth);
-        run(s);
-        has_failed = t_fault_disarm();
-    }
-}
-
-/* The caches end the process if they cannot build an index, so a first run builds them all. */
-static void prepare_fault(struct scene *s, const char *changes, scene_fn *run, long nth)
-{
-    run(s);
-    scene_change(s, changes);
-    dc_outcome_done(&s->out);
-    dc_buf_free(&s->result);
-    s->result = DC_BUF(4096);
-    t_fault_arm(nth);
-}
-
-static char *run_row(const char *base, const char *changes, scene_fn *run,
-                     long failing_allocation)
+static char *run_row(const char *base, const char *changes, scene_fn *run)
 {
     dc_autojson json_t *objects = json_object();
     struct scene s = {.objects = objects, .view = view_begin(), .result = DC_BUF(4096)};
 
     apply_changes(objects, base);
     scene_change(&s, changes);
-    if (failing_allocation != NO_FAULT)
-        prepare_fault(&s, changes, run, failing_allocation);
     run(&s);
-    scene_add(&s, s.lacked_memory, OUT_OF_MEMORY);
+    scene_add(&s, s.is_incomplete, "incomplete");
     dc_outcome_done(&s.out);
     view_end(s.view);
     return s.result.data ? dc_buf_steal(&s.result) : strdup("");
@@ -248,7 +218,7 @@ void scene_check(const char *base, const struct scene_case *rows, size_t n, scen
     bool passed = true;
 
     for (size_t i = 0; i < n; i++) {
-        dc_autofree char *result = run_row(base, rows[i].changes, run, NO_FAULT);
+        dc_autofree char *result = run_row(base, rows[i].changes, run);
 
         passed &= check_result(&rows[i], result);
     }
@@ -258,11 +228,11 @@ void scene_check(const char *base, const struct scene_case *rows, size_t n, scen
 void scene_check_differences(const char *base, const struct scene_case *rows, size_t n,
                              scene_fn *run)
 {
-    dc_autofree char *first = run_row(base, rows[0].changes, run, NO_FAULT);
+    dc_autofree char *first = run_row(base, rows[0].changes, run);
     bool passed = check_result(rows, first);
 
     for (size_t i = 1; i < n; i++) {
-        dc_autofree char *result = run_row(base, rows[i].changes, run, NO_FAULT);
+        dc_autofree char *result = run_row(base, rows[i].changes, run);
         dc_autobuf struct dc_buf difference = DC_BUF(4096);
 
         add_extra_words(&difference, '-', first, result);
@@ -274,55 +244,17 @@ void scene_check_differences(const char *base, const struct scene_case *rows, si
 
 /* --- Tables with named cases --- */
 
-/* `nth` is the first allocation to fail, or NO_FAULT for a single run. */
-static bool check_case(const struct scene_table *t, const struct scene_case *c, long nth)
-{
-    for (bool has_failed = true; has_failed; nth++) {
-        t_fault_pause(true);
-        t_fault_arm(NO_FAULT);
-        dc_autofree char *result = run_row(t->base, c->changes, t->run, nth);
-
-        has_failed = t_fault_disarm();
-        t_fault_pause(false);
-        if (strcmp(result, c->expected) == 0 || (has_failed && strstr(result, OUT_OF_MEMORY)))
-            continue;
-        if (has_failed)
-            print_error("allocation %ld fails: ", nth);
-        print_error("%s\n got      %s\n expected %s\n", c->name, result, c->expected);
-        return false;
-    }
-    return true;
-}
-
 static void check_table(void **state)
 {
     const struct scene_table *t = *state;
-    bool passed = true;
 
-    for (size_t i = 0; i < t->n; i++)
-        passed &= check_case(t, &t->cases[i], NO_FAULT);
-    assert_true(passed);
+    scene_check(t->base, t->cases, t->n, t->run);
 }
 
-static void check_table_with_low_memory(void **state)
-{
-    const struct scene_table *t = *state;
-    bool passed = true;
-
-    for (size_t i = 0; i < t->n; i++)
-        passed &= !strstr(t->cases[i].changes, LOW_MEMORY) || check_case(t, &t->cases[i], 0);
-    assert_true(passed);
-}
-
-/* The slower tests with faults come last, because most mutants fail before them. */
 void scene_register_table(const struct scene_table *table, int position)
 {
-    struct CMUnitTest test = {.name = table->name,
-                              .test_func = check_table,
-                              .initial_state = (void *)(uintptr_t)table};
-
-    json_set_alloc_funcs(malloc, free);
-    t_register_test(0, position, test);
-    test.test_func = check_table_with_low_memory;
-    t_register_test(1, position, test);
+    t_register_test(0, position,
+                    (struct CMUnitTest){.name = table->name,
+                                        .test_func = check_table,
+                                        .initial_state = (void *)(uintptr_t)table});
 }

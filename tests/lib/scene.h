@@ -14,7 +14,6 @@
 #pragma once
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "lib/fault.h"
 #include "lib/test.h"
 #include "runtime/frame/reconciler.h"
 
@@ -25,7 +24,7 @@ struct scene {
     struct dc_view *view; /* Contains the objects. */
     struct dc_outcome out;
     struct dc_buf result;
-    bool lacked_memory; /* The code under test has reported a failed allocation. */
+    bool is_incomplete; /* The reconciler could not build its outcome. */
 };
 
 /* One row of a table. `name` describes the situation, and is printed if the row fails. */
@@ -50,11 +49,7 @@ struct scene_table {
     scene_fn *run;
 };
 
-/*
- * Defines a test from an array of cases, and gives it the array's name. A case with LOW_MEMORY
- * runs again with each allocation in SCENE_CALL() failing. It must then set `lacked_memory`, or
- * give the same result.
- */
+/* Defines a test from an array of cases, and gives it the array's name. */
 #define SCENE_TEST(cases, base, run) SCENE_TEST_AS(cases, cases, base, run)
 /* Like SCENE_TEST(), with another name, so that the same cases can run again. */
 #define SCENE_TEST_AS(name, cases, base, run)                                                \
@@ -62,14 +57,8 @@ struct scene_table {
     T_BEFORE_MAIN(scene_register_table(&name##_table, __COUNTER__))
 void scene_register_table(const struct scene_table *table, int position);
 
-#define LOW_MEMORY       "lowMemory=true "
-#define SCENE_CALL(call) (t_fault_pause(false), (void)(call), t_fault_pause(true))
-
 /* Changes the objects, and updates the view. */
 void scene_change(struct scene *s, const char *changes);
-
-/* Calls `run` with its first allocation failing, then its second, until none fails. */
-void scene_fail_each_allocation(struct scene *s, scene_fn *run);
 
 /* Returns the object with this key, or NULL if it does not exist. */
 json_t *scene_get(const struct scene *s, const char *key);

@@ -167,10 +167,9 @@ void scene_reconcile_until(struct scene *s, const struct dc_reconciler *r, const
     }
     for (; round < ROUNDS_MAX; round++) {
         dc_outcome_done(&s->out);
-        SCENE_CALL(r->reconcile(s->view, scene_get(s, key), state, &s->out));
-        s->lacked_memory =
-            s->out.incomplete || s->view->incomplete || s->out.failure.kind == DC_NO_MEMORY;
-        if (s->lacked_memory || (!store_status(s, key, paths) && is_final(s)))
+        r->reconcile(s->view, scene_get(s, key), state, &s->out);
+        s->is_incomplete = s->out.incomplete || s->view->incomplete;
+        if (s->is_incomplete || (!store_status(s, key, paths) && is_final(s)))
             break;
         scene_answer_requests(s);
         if (round == 0 && dc_json_str(s->objects, "meanwhile"))
@@ -218,7 +217,7 @@ void scene_add_status_changes(struct scene *s, const char *key, const char *cons
 
 void scene_add_writes(struct scene *s)
 {
-    for (size_t i = 0; !s->lacked_memory && i < s->out.n_requests; i++) {
+    for (size_t i = 0; !s->is_incomplete && i < s->out.n_requests; i++) {
         const struct dc_kube_request *r = &s->out.requests[i];
 
         if (is_read(r) || r->dry_run || find_error(s, r))

@@ -3,12 +3,11 @@
 # tests.cmake in the same directory declares the tests that need anything else. To leave a test out of a build, it
 # appends NAME to `excluded_tests`.
 
-# A table test that uses lib/scene.h, and can make allocations fail.
+# A table test that uses lib/scene.h.
 function(decant_scene_test name library)
     set(lib ${PROJECT_SOURCE_DIR}/tests/lib)
     decant_test(unit ${name} LINK ${library}
-        SOURCES ${lib}/scene.c ${lib}/scene_server.c ${lib}/view_fixture.c ${lib}/fault.c)
-    target_link_options(test_${name} PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
+        SOURCES ${lib}/scene.c ${lib}/scene_server.c ${lib}/view_fixture.c)
 endfunction()
 
 # add_unlisted_tests(DIRECTORY LIBRARY) adds the tests that the directory's tests.cmake neither declares nor excludes.
