@@ -57,6 +57,10 @@ awk '
     FNR == 1 {
         foreign = 0; in_comment = 0; goto_line = 0; condition = ""; named = 0; pragma = 0
         base = FILENAME; sub(/.*\//, "", base)
+        # These two files run in the sandboxed child.
+        exits = FILENAME ~ /^(populator|driver\/(gateway|csi|copy))\// &&
+            FILENAME !~ /^populator\/cli\/(launcher|transfer\/measure_archive)[.]c$/
+        survives = !exits && FILENAME !~ /^(tests|perf|deploy)\// && base !~ /^required_memory[.][ch]$/
         if ($0 != "// SPDX-License-Identifier: Apache-2.0")
             complain("does not start with: // SPDX-License-Identifier: Apache-2.0")
     }
@@ -79,6 +83,13 @@ awk '
     match(code, /(^|[^A-Za-z0-9_.>])v?(sprintf|strcpy|stpcpy|strcat|strtok|gets|atoi|atol|atoll|atof|alloca|usleep|system)[ \t]*\(/) {
         word = substr(code, RSTART, RLENGTH); gsub(/[^A-Za-z]/, "", word)
         complain("calls " word "(), which is banned; see " instead(word))
+    }
+    survives && code ~ /(^|[^A-Za-z0-9_])dc_x(malloc|calloc|reallocarray|strn?dup|asprintf|check)[ \t]*\(/ {
+        complain("exits without memory, which libdecant, the agent and the sandboxed child must survive; check the allocation")
+    }
+    # vasprintf() has no counterpart, so its result goes to dc_xcheck().
+    exits && code ~ /(^|[^A-Za-z0-9_.>])(malloc|calloc|realloc|reallocarray|strn?dup|(dc_)?asprintf)[ \t]*\(/ {
+        complain("an allocation that can return NULL; use base/system/required_memory.h")
     }
     /Not our text: / { foreign = 1 } # The exemption lasts until the end of the function.
     /^\}/ { foreign = 0 }
