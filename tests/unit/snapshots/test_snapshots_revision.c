@@ -79,7 +79,6 @@ static const struct scene_case a_statefulset_is_recorded_as_it_runs[] = {
     {"it belongs to another workload", SET_POD("b", "v1") "b.metadata.ownerReferences=[]", "v2 data"},
     {"its revision does", "v2.metadata.ownerReferences=[]", "v3 data"},
     {"its revision is gone", "v2=null", "v3 data"},
-    {"it is gone during an update", "v2=null db.status.updateRevision=v3", "v3 data"},
     {"both revisions are gone", SET_POD("b", "v1") "v1=null v2=null", "v3 data"},
     {"its revision has no template", "v2.data=null", "v3 data"},
     {"an empty name is not requested",
@@ -135,7 +134,7 @@ static void record_again(struct scene *s)
 static const struct scene_case a_stop_records_the_end_of_a_rollout[] = {
     {"it has finished", "", "v2"},
     {"a partition holds it", SET_POD("b", "v1"), "v1 mixed"},
-    {"no pod runs", "a=null", "v3"},
+    {"no pod runs", "a=null db.status.updateRevision=v2", "v3"},
     {"the pod's revision has no template", "v2.data=null", "v3"},
     {"the source is PVCs", "s.status={}", ""},
 };
