@@ -13,13 +13,17 @@
 #include "decant/cleanup.h"
 #include "shared/agent_client/remote_source.h"
 
-bool dc_text_set(char **text, const char *value)
+void dc_text_set(char **text, const char *value)
 {
-    if (strncmp(dc_text(*text), value, DC_TEXT_SIZE - 1) == 0)
-        return true;
+    size_t length = strnlen(value, DC_TEXT_SIZE - 1);
+
+    /* A status cannot contain part of a UTF-8 character. */
+    while (length > 0 && ((unsigned char)value[length] & 0xc0) == 0x80)
+        length--;
+    if (strlen(dc_text(*text)) == length && memcmp(dc_text(*text), value, length) == 0)
+        return;
     free(*text);
-    *text = value[0] ? dc_xstrndup(value, DC_TEXT_SIZE - 1) : NULL;
-    return true;
+    *text = length > 0 ? dc_xstrndup(value, length) : NULL;
 }
 
 void dc_probe_forget(struct dc_probe_findings *p)

@@ -22,8 +22,8 @@ struct dc_fill_stream;
  * thousands of PVCs.
  */
 #define DC_TEXT_SIZE 640
-/* Replaces `*text` with a copy of `value`, truncated if necessary. Returns true. */
-bool dc_text_set(char **text, const char *value);
+/* Replaces `*text` with a copy of `value`, truncated if necessary. */
+void dc_text_set(char **text, const char *value);
 
 /* How long the result of a probe stays valid. */
 #define DC_PROBE_FRESH_MS 10000u

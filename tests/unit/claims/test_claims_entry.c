@@ -51,6 +51,9 @@ TEST(setting_a_text_never_leaves_the_old_value)
     many[sizeof many - 1] = '\0';
     dc_text_set(&text, many);
     assert_int_equal(strlen(text), DC_TEXT_SIZE - 1);
+    memcpy(many + DC_TEXT_SIZE - 3, "\u20ac", 3);
+    dc_text_set(&text, many);
+    assert_int_equal(strlen(text), DC_TEXT_SIZE - 3);
     free(text);
 }
 
