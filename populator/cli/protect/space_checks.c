@@ -427,7 +427,7 @@ int cli_check_files_of_snapshot(struct cli_session *s, const json_t *spec, struc
         cli_get(s, kind, dc_json_str(source, "name"), &workload, &(struct dc_err){0}) !=
             DC_KUBE_DONE)
         return 0;
-    (void)dc_workload_find_volumes(source, workload, claims, &used);
+    dc_workload_find_volumes(source, workload, claims, &used);
     json_array_foreach (used.claims, i, name) {
         const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
         const json_t *pod = find_running_user(pods, json_string_value(name));

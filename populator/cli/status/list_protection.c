@@ -115,7 +115,7 @@ static int index_exports(struct cli_session *s, const char *ns, json_t *index,
         dc_autofree char *key = dc_xasprintf("%s/%s", dc_namespace(export),
                                              dc_json_text_or_empty(export, "spec.source.name"));
 
-        (void)dc_index_backups(index, export, json_object_get(by_name, key));
+        dc_index_backups(index, export, json_object_get(by_name, key));
     }
     return 0;
 }

@@ -56,7 +56,7 @@ static void index_export(void *arg, const json_t *export)
     const json_t *source = dc_view_get(&v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export),
                                        dc_json_str(export, "spec.source.name"));
 
-    (void)dc_index_backups(m->index, export, source);
+    dc_index_backups(m->index, export, source);
 }
 
 static void measure_claim(void *arg, const json_t *claim)

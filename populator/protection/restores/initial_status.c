@@ -565,7 +565,7 @@ static bool check_other_pods(const json_t *status, const json_t *restore,
 {
     struct dc_stop_verdict verdict;
 
-    (void)dc_wr_check_pods_of_move(status, restore, f, &verdict);
+    dc_wr_check_pods_of_move(status, restore, f, &verdict);
     if (verdict.result != DC_STOP_REFUSE)
         return true;
     return dc_ws_refuse(r, verdict.reason, "%s", verdict.message);

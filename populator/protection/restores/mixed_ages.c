@@ -53,8 +53,7 @@ static bool list_future_claims(const struct dc_wr_observation *s,
                       json_object_set(json_object_get(workload, "spec"), "template",
                                       dc_json_at(wanted, "spec.template")) != 0))
         return false;
-    (void)dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims,
-                                   ret);
+    dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload, claims, ret);
     return true;
 }
 

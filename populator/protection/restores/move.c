@@ -53,7 +53,7 @@ static bool lets_pod_choose_node(const json_t *class)
 
 /* --- The old PVC --- */
 
-bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
+void dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
                               const struct dc_wr_findings *f, struct dc_stop_verdict *ret)
 {
     dc_autojson json_t *begun = json_deep_copy(restore);
@@ -67,7 +67,6 @@ bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
     dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, ret);
     /* Without a time, a pod that is merely slow does not count as failing yet. */
     dc_check_replicas(&stop, 0, ret);
-    return true;
 }
 
 static bool check_old_claim(const struct move_preparation *m, const json_t *claim)

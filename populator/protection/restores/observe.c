@@ -201,8 +201,8 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
         list_excluded_pvcs(s);
         return;
     }
-    (void)dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
-                                   s->related->claims, &used);
+    dc_workload_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
+                             s->related->claims, &used);
     json_array_foreach (used.claims, i, each) {
         const char *name = json_string_value(each);
 

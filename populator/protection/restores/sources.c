@@ -47,7 +47,7 @@ json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
 
     if (!dc_json_str(restore, "spec.target.name"))
         return json_incref(dc_json_at(restore, "spec.claimNames"));
-    (void)dc_workload_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used);
+    dc_workload_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used);
     return json_incref(used.claims);
 }
 

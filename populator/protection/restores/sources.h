@@ -99,7 +99,7 @@ bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *tak
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
                         struct dc_ws_refusal *r);
 /* Checks the pods that would not stop for a move whose initial status is complete. */
-bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
+void dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
                               const struct dc_wr_findings *f, struct dc_stop_verdict *ret);
 /* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */
 bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,

@@ -117,7 +117,7 @@ static void index_single_backup(json_t *index, const json_t *export, const json_
     }
 }
 
-bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
+void dc_index_backups(json_t *index, const json_t *export, const json_t *source)
 {
     const bool is_active = dc_json_str(source, "spec.schedule") &&
                            !dc_json_text_is(source, "spec.schedule", "@manual") &&
@@ -135,7 +135,6 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
     else
         json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
             index_scheduled_backup(index, export, entry, is_active);
-    return true;
 }
 
 static enum dc_coverage_state judge_backup(const json_t *backup, int64_t now_s)

@@ -46,7 +46,7 @@ int64_t dc_get_last_capture_time(const json_t *export, const json_t *list);
  * Adds a VolumeExport's backups to `index`, a JSON object. `source` is its WorkloadSnapshot, or
  * NULL.
  */
-bool dc_index_backups(json_t *index, const json_t *export, const json_t *source);
+void dc_index_backups(json_t *index, const json_t *export, const json_t *source);
 struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, int64_t now_s);
 const char *dc_coverage_name(enum dc_coverage_state state);
 /* Returns false for Decant's temporary PVCs and cached volumes. */

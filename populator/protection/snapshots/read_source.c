@@ -367,8 +367,8 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
         out->incomplete |=
             !revert_temporary_stop(v, snapshot, reads.stop_records, reads.workload);
     }
-    (void)dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload,
-                                   reads.claims, &found);
+    dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload, reads.claims,
+                             &found);
     dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found);
     if (is_first)
         read_volumes(&reads, found.claims, out);

@@ -81,7 +81,7 @@ static void join_claims_of(struct partition *p, const char *kind, const json_t *
     dc_autojson json_t *source = json_pack("{ss}", "kind", kind);
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    (void)dc_workload_find_volumes(source, user, NULL, &used);
+    dc_workload_find_volumes(source, user, NULL, &used);
     join_claims(p, used.claims);
 }
 

@@ -118,8 +118,8 @@ static void add_if_user(json_t *status, const json_t *workload, const json_t *cl
     dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
-    (void)dc_workload_find_volumes(source, workload,
-                                   dc_workload_is_running(workload) ? NULL : claims, &used);
+    dc_workload_find_volumes(source, workload, dc_workload_is_running(workload) ? NULL : claims,
+                             &used);
     if (has_any_claim(status, used.claims))
         dc_stop_add_workload(status, workload);
 }

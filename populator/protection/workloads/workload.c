@@ -326,12 +326,11 @@ static void add_volumes(struct dc_workload_volumes *v, const json_t *source,
     }
 }
 
-bool dc_workload_find_volumes(const json_t *source, const json_t *workload,
+void dc_workload_find_volumes(const json_t *source, const json_t *workload,
                               const json_t *claims, struct dc_workload_volumes *ret)
 {
     *ret = (struct dc_workload_volumes){json_array(), json_array()};
     add_volumes(ret, source, workload, claims);
-    return true;
 }
 
 void dc_workload_volumes_done(struct dc_workload_volumes *v)

@@ -48,7 +48,7 @@ struct dc_workload_volumes {
  * Lists the volumes of a WorkloadSnapshot's spec.source. `workload` is the object that it
  * references, or NULL for a selector. `claims` has the namespace's PVCs, or the selected ones.
  */
-bool dc_workload_find_volumes(const json_t *source, const json_t *workload,
+void dc_workload_find_volumes(const json_t *source, const json_t *workload,
                               const json_t *claims, struct dc_workload_volumes *ret);
 void dc_workload_exclude_volume(struct dc_workload_volumes *v, const char *name,
                                 const char *reason, const char *message);

@@ -204,7 +204,7 @@ static char *copy_pem_from_bio(BIO *b)
     char *data = NULL;
     long len = BIO_get_mem_data(b, &data);
 
-    return len > 0 && len < PEM_MAX ? strndup(data, (size_t)len) : NULL;
+    return len > 0 && len < PEM_MAX ? dc_xstrndup(data, (size_t)len) : NULL;
 }
 
 static int sign_certificate(const struct cert_builder *m, struct dc_key_pair *ret,
@@ -220,7 +220,8 @@ static int sign_certificate(const struct cert_builder *m, struct dc_key_pair *re
         return fail_openssl(err, "signing a certificate");
     p = (struct dc_key_pair){copy_pem_from_bio(crt), copy_pem_from_bio(key)};
     if (!p.crt || !p.key)
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate");
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "the new certificate or its key is empty or too long");
     *ret = p;
     p = (struct dc_key_pair){0};
     return 0;

@@ -13,8 +13,9 @@ int main(void)
     dc_autojson json_t *source = json_pack("{sO}", "kind", json_object_get(workload, "kind"));
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
 
-    if (!source || !dc_workload_find_volumes(source, workload, claims, &found))
+    if (!source)
         return 1;
+    dc_workload_find_volumes(source, workload, claims, &found);
     dc_autojson json_t *parts =
         json_pack("{sO sO so}", "claims", found.claims, "excluded", found.excluded,
                   "references", dc_workload_find_all_references(workload));

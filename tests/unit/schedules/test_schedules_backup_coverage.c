@@ -28,8 +28,8 @@ static void describe_coverage(struct scene *s)
 {
     dc_autojson json_t *index = json_object();
 
-    assert_true(dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron")));
-    assert_true(dc_index_backups(index, scene_get(s, "once"), scene_get(s, "taken")));
+    dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron"));
+    dc_index_backups(index, scene_get(s, "once"), scene_get(s, "taken"));
     const struct dc_coverage c = dc_judge_coverage(index, scene_get(s, "data"), 50);
     scene_add(s, true, "%s", dc_coverage_name(c.state));
     scene_add(s, c.export, "by:%s", c.export);
@@ -112,7 +112,7 @@ static void describe_usability(struct scene *s)
 {
     dc_autojson json_t *index = json_object();
 
-    assert_true(dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron")));
+    dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron"));
     const struct dc_coverage c = dc_judge_coverage(index, scene_get(s, "data"), 50);
     scene_add(s, true, "%s", dc_coverage_name(c.state));
     scene_add(s, c.backup, "captured@%d stored@%d", (int)c.capture_s, (int)c.backup_s);

@@ -24,7 +24,8 @@ static void warn_about_pods(const struct cli_session *s, const json_t *move,
 {
     struct dc_stop_verdict verdict;
 
-    if (dc_wr_check_pods_of_move(status, move, f, &verdict) && verdict.result == DC_STOP_WAIT)
+    dc_wr_check_pods_of_move(status, move, f, &verdict);
+    if (verdict.result == DC_STOP_WAIT)
         cli_notify(s, "warning: the move cannot begin yet: %s", verdict.message);
 }
 
@@ -119,8 +120,7 @@ static const json_t *find_scheduled_volume(struct cli_session *s, const json_t *
         cli_get(s, kind, dc_json_text_or_empty(source, "name"), &workload,
                 &(struct dc_err){0}) != DC_KUBE_DONE)
         return NULL;
-    if (!dc_workload_find_volumes(source, workload, claims, &used))
-        return NULL;
+    dc_workload_find_volumes(source, workload, claims, &used);
     json_array_foreach (volumes, i, volume) {
         const char *name = dc_json_text_or_empty(volume, "claimName");
 

@@ -108,7 +108,7 @@ static size_t count_used(const json_t *target, const json_t *workload, const jso
     size_t i, n = 0;
 
     /* On failure, it stays empty. */
-    (void)dc_workload_find_volumes(target, workload, claims, &used);
+    dc_workload_find_volumes(target, workload, claims, &used);
     json_array_foreach (names, i, name)
         n += dc_json_strings_contain(used.claims, json_string_value(name));
     return n;
@@ -317,7 +317,7 @@ static int stop_users_of_source(struct cli_session *s, const json_t *source, jso
          cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
              0))
         return -1;
-    (void)dc_workload_find_volumes(source, pod, claims, &used);
+    dc_workload_find_volumes(source, pod, claims, &used);
     const size_t n_used = find_users(s, used.claims, users);
     const bool is_vm = json_array_size(users) == 1 && n_used == json_array_size(used.claims) &&
                        dc_workload_is_vm(json_array_get(users, 0));
