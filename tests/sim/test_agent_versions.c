@@ -111,8 +111,15 @@ static void an_agent_of_0_6_finishes_its_import_and_a_pod_does_the_next(void)
 
 /* --- Backups --- */
 
+/* The claims controller, which issues these, is not running. */
+static void supply_certificate(const char *ns)
+{
+    sim_create("{kind: Secret, metadata: {namespace: %s, name: decant-node-tls-plugin}}", ns);
+}
+
 static void back_up_and_check(void)
 {
+    supply_certificate("vendor");
     const json_t *export = back_up("app", "db", "db");
 
     sim_within(10 * SIM_MINUTE, export_is(export, "Succeeded", "Pushed"));
@@ -146,6 +153,7 @@ static void a_backup_does_not_involve_another_vendor(void)
     prepare_backups("app");
     delete_pods(SYSTEM);
     install_bundle("a.example.org", "acme");
+    supply_certificate("acme");
     install_version(NULL);
     back_up_and_check();
     assert_true(was_called("vendor StartExport"));
@@ -156,18 +164,18 @@ static void a_backup_does_not_involve_another_vendor(void)
 
 static struct dc_claims_settings settings = {.agent_check_s = 300};
 static const struct dc_controller_entry claims[] = {{&dc_claims_controller, &settings}, {0}};
-static const struct dc_controller_entry both[] = {
-    {&dc_claims_controller, &settings}, {&dc_exports_controller, &settings.agents}, {0}};
+static const struct dc_controller_entry exports[] = {{&dc_exports_controller, &settings.agents},
+                                                     {0}};
 static const struct sim_neighbour *const around_claims[] = {SIM_STORAGE, SIM_PODS, &sim_agent,
                                                             NULL};
 static const struct sim_neighbour *const around_exports[] = {
-    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_bucket, NULL};
+    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_bucket, &copier, NULL};
 
 #define CLAIMS(function)                                                                    \
     .name = #function, .run = function, .controllers = claims, .neighbours = around_claims, \
     .check = check_invariants, .certificates = true, .max_runs = 6
-#define EXPORTS(function)                                                                  \
-    .name = #function, .run = function, .controllers = both, .neighbours = around_exports, \
+#define EXPORTS(function)                                                                     \
+    .name = #function, .run = function, .controllers = exports, .neighbours = around_exports, \
     .check = check_exports, .certificates = true, .max_runs = 4
 
 static const struct sim_scenario scenarios[] = {

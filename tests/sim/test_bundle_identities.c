@@ -153,8 +153,10 @@ static void a_bundle_follows_a_new_ca(void)
 
 static void bundles_that_mount_the_shared_secret_get_it(void)
 {
-    sim_create_bundle_of((struct sim_bundle){.ns = "shared", .name = "a", .secret = DC_AGENT_SECRET});
-    sim_create_bundle_of((struct sim_bundle){.ns = "shared", .name = "b", .secret = DC_AGENT_SECRET});
+    sim_create_bundle_of(
+        (struct sim_bundle){.ns = "shared", .name = "a", .secret = DC_AGENT_SECRET});
+    sim_create_bundle_of(
+        (struct sim_bundle){.ns = "shared", .name = "b", .secret = DC_AGENT_SECRET});
     sim_create_bundle_of((struct sim_bundle){.ns = "shared", .name = "c"});
     name_bundle("a.example.org", "shared/a");
     name_bundle("c.example.org", "shared/c");
@@ -186,9 +188,11 @@ static void the_key_that_all_agents_shared_expires_after_the_upgrade(void)
 
     sim_stop_controller();
     sim_create_bundle_of((struct sim_bundle){.ns = "vendor", .secret = DC_AGENT_SECRET});
-    create_certificate("vendor", DC_LABEL_MANAGED_BY ": " DC_CONTROLLER, data);
+    sim_patch(create_certificate("vendor", DC_LABEL_MANAGED_BY ": " DC_CONTROLLER, data),
+              "{metadata: {ownerReferences: [{apiVersion: storage.k8s.io/v1, kind: CSIDriver, "
+              "name: " SIM_DRIVER ", uid: %s}]}}",
+              sim_uid(name_bundle(SIM_DRIVER, "vendor/plugin")));
     sim_patch(sim_get(DC_KUBE_SECRET, SYSTEM, DC_AGENT_SECRET), "{stringData: %s}", data);
-    name_bundle(SIM_DRIVER, "vendor/plugin");
     sim_delay_certificates(true);
     sim_start_controller(NULL);
     await_filled(create_claim("early", create_import("early", URL), ""), URL);

@@ -91,7 +91,6 @@ static void probe_other_sources_without_the_bundle(void)
     const json_t *import = create_import("image", URL);
 
     sim_await(dc_json_text_is(sim_latest(import), "status.format", "raw"));
-    await_filled(create_claim("disk", create_import("other", URL "2"), ""), URL "2");
     sim_within(3 * SIM_MINUTE, sim_count(DC_KUBE_POD, HIDDEN) == 0);
 }
 

@@ -21,8 +21,8 @@
 #include "cli/doctor/support/bundle.h"
 #include "kube/yaml_parse.h"
 #include "runtime/names.h"
-#include "runtime/storage/bundle.h"
 #include "runtime/process/other_installation.h"
+#include "runtime/storage/bundle.h"
 
 #define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 

@@ -118,13 +118,15 @@ static json_t *make_server(const struct dc_ex_volume *volume)
 
     if (plan->phase == DC_EX_READY)
         dc_format_agent_address(&volume->agent, agent);
-    return json_pack(
-        "{ss ss* ss* ss ss ss ss* ss* ss* ss* ss* sI}", "volume", volume->name, "copyName",
-        volume->copy_name, "copyUID", volume->copy_uid, "id", volume->id, "node", plan->node,
-        "agent", agent, "agentName", agent[0] && volume->agent_name[0] ? volume->agent_name : NULL, "bundle", plan->node[0] && volume->bundle[0] ? volume->bundle : NULL,
-        "worker", plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL, "route",
-        dc_ex_route_name(plan->node[0] ? volume->route : volume->memory->route), "keptRoute",
-        volume->kept_route, "generation", (json_int_t)plan->generation);
+    return json_pack("{ss ss* ss* ss ss ss ss* ss* ss* ss* ss* sI}", "volume", volume->name,
+                     "copyName", volume->copy_name, "copyUID", volume->copy_uid, "id",
+                     volume->id, "node", plan->node, "agent", agent, "agentName",
+                     agent[0] && volume->agent_name[0] ? volume->agent_name : NULL, "bundle",
+                     plan->node[0] && volume->bundle[0] ? volume->bundle : NULL, "worker",
+                     plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL, "route",
+                     dc_ex_route_name(plan->node[0] ? volume->route : volume->memory->route),
+                     "keptRoute", volume->kept_route, "generation",
+                     (json_int_t)plan->generation);
 }
 
 /*
