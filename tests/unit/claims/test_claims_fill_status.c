@@ -19,7 +19,7 @@ struct dc_runtime *__wrap_dc_work_runtime(const struct dc_work *work);
 static struct dc_runtime runtime;
 static struct dc_agent_events stream; /* The callbacks of the latest call. */
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_endpoint *to,
                           const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                           const struct dc_agent_events *events, struct dc_agent_call **ret,
                           struct dc_err *err)

@@ -3,6 +3,7 @@ decant_test(unit cli_download LINK decant_cli SOURCES ${PROJECT_SOURCE_DIR}/test
 target_link_options(test_cli_download PRIVATE -Wl,--wrap=renameat2,--wrap=link)
 decant_scene_test(cli_move decant_cli)
 decant_scene_test(cli_node_plugins decant_cli)
+decant_scene_test(cli_bundles decant_cli)
 decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_cli PkgConfig::OPENSSL)
 decant_scene_test(cli_class_cleanup decant_cli)
 target_link_options(test_cli_class_cleanup PRIVATE -Wl,--wrap=cli_send_request,--wrap=cli_list)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/gateway/test_gateway_agents.c - unused connections to agents expire. */
+/* unit/gateway/test_gateway_agents.c - which agents the gateway connects to. */
+#include <stdio.h>
+
 #include "base/time/clock.h"
 #include "gateway/agents.h"
 #include "gateway/resolve.h"
@@ -7,6 +9,7 @@
 
 static uint64_t now_ns;
 static unsigned connections, queries;
+static char required_name[DC_GW_PEER_NAME_SIZE]; /* By the last connection. */
 
 __typeof__(dc_clock_ns) __wrap_dc_clock_ns;
 uint64_t __wrap_dc_clock_ns(void)
@@ -26,7 +29,8 @@ __typeof__(dc_rpc_client_new) __wrap_dc_rpc_client_new;
 int __wrap_dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
                              struct dc_rpc_client **ret, struct dc_err *err)
 {
-    (void)target, (void)tls, (void)err;
+    (void)target, (void)err;
+    (void)snprintf(required_name, sizeof required_name, "%s", tls->peer_name);
     *ret = NULL;
     connections++;
     return 0;
@@ -87,5 +91,22 @@ TEST(unused_agent_connections_expire)
     dc_gw_agent_unref(all, held);
     assert_int_equal(find_upload(all, &worker, "ns/d"), 1);
     assert_int_equal(connections, 2);
+    dc_gw_agents_free(all);
+}
+
+/* Pods in the host's network share addresses, and can take over each other's ports. */
+TEST(a_connection_requires_the_name_of_the_uploads_agent)
+{
+    static const struct dc_opt_list names;
+    static const struct dc_gw_location first = {.agent = "127.0.0.1:3",
+                                                .agent_name = "plugin.acme.decant-node"},
+                                       second = {.agent = "127.0.0.1:3",
+                                                 .agent_name = "plugin.zeta.decant-node"};
+    struct dc_gw_agents *all = dc_gw_agents_new(&names, NULL, "");
+
+    assert_int_equal(find_upload(all, &first, "ns/a"), 1);
+    assert_string_equal(required_name, first.agent_name);
+    assert_int_equal(find_upload(all, &second, "ns/b"), 1);
+    assert_string_equal(required_name, second.agent_name);
     dc_gw_agents_free(all);
 }
