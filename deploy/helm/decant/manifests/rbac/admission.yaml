@@ -42,7 +42,7 @@ spec:
         o.kind == "VolumeExport" && o.apiVersion.startsWith("protection.decant.dev/"))
     - name: ofBundle
       expression: >-
-        variables.was.metadata.name == "decant-node-tls" &&
+        variables.was.metadata.name.matches("^decant-node-tls(-|$)") &&
         has(variables.was.metadata.ownerReferences) && variables.was.metadata.ownerReferences.exists(o,
         o.kind == "CSIDriver" && o.apiVersion.startsWith("storage.k8s.io/"))
     - name: ofReader

@@ -206,6 +206,11 @@ rules:
     resources: [leases]
     resourceNames: [decant-controller]
     verbs: [get, update]
+  # The report on which bundled agents respond, for `decant doctor`.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [decant-bundles]
+    verbs: [get, patch]
   # The certificates of controller and agents: created by the permission for all namespaces, watched and renewed here.
   - apiGroups: [""]
     resources: [secrets]

@@ -182,6 +182,10 @@ spec:
                   description: >-
                     Address of the agent, used by decant-gateway. Empty if a worker pod receives the
                     data.
+                agentName:
+                  type: string
+                  maxLength: 159
+                  description: Name in the certificate of that agent.
                 conditions:
                   type: array
                   maxItems: 16

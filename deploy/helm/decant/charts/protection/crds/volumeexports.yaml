@@ -793,6 +793,7 @@ spec:
                       id: {type: string, maxLength: 128, description: ID of the export on the agent.}
                       node: {type: string, maxLength: 253, description: Node that serves the volume.}
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}
+                      agentName: {type: string, maxLength: 159, description: Name in the certificate of the agent.}
                       bundle: {type: string, maxLength: 127, description: Name of the bundle (a CSI driver's pods with an embedded agent) that serves the volume. Not set for Decant's own agents.}
                       keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the volume is read under an exception in the schedule's upgradeExceptions."}
                       route: {type: string, maxLength: 32, description: "How the volume was last read: Agent, DuplicatePV, Snapshot or ReaderPod."}
