@@ -13,6 +13,7 @@
 #include "importcrons/controller.h"
 #include "profiles/profiles.h"
 #include "rpc/fill_error.h"
+#include "runtime/storage/traits.h"
 #include "sim/cache_world.h"
 
 /* --- Invariants --- */
@@ -57,8 +58,11 @@ static void check_handover(const json_t *before, const json_t *volume)
     const char *ns = dc_json_str(volume, "spec.claimRef.namespace");
     const json_t *from =
         sim_get(DC_KUBE_PVC, HIDDEN, dc_json_str(before, "spec.claimRef.name"));
+    /* A proxy PVC in the user's namespace passes its PV to the temporary PVC of the same name. */
+    const bool is_from_proxy =
+        strcmp(ns, HIDDEN) == 0 && sim_equal(before, volume, "spec.claimRef.name");
 
-    sim_require(dc_json_text_is(before, "spec.claimRef.namespace", HIDDEN),
+    sim_require(is_from_proxy || dc_json_text_is(before, "spec.claimRef.namespace", HIDDEN),
                 "%s is taken from a user", sim_name(volume));
     sim_require(dc_cache_role_of(from, HIDDEN) != DC_CACHE_VOLUME,
                 "the cached volume %s is given away", sim_name(volume));
@@ -408,6 +412,26 @@ static void do_not_cache_an_import_without_spec_cache(void)
 
 /* --- Shared caches, with the namespaces "app", "friends" and "strangers" --- */
 
+/* The namespaces may share a cache, and a spare from before the declaration is waiting. */
+static void keep_tenants_apart_if_the_csidriver_declares_keys(void)
+{
+    static const char *const tenants[] = {"app", "friends"};
+
+    prepare_cache(1, "");
+    sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER),
+              "{metadata: {annotations: {" DC_ANNOTATION_PER_TENANT ": 'true'}}}");
+    sim_settle();
+    for (size_t i = 0; i < DC_LEN(tenants); i++) {
+        const json_t *claim =
+            create_claim("disk", create_cached(tenants[i], "own", URL, 1), "");
+
+        await_filled(claim, "v1");
+        assert_string_equal(
+            dc_json_str(volume_of(claim), "spec.csi.volumeAttributes.namespace"), tenants[i]);
+    }
+    assert_fills(URL, 3);
+}
+
 static void share_among_namespaces(void)
 {
     sim_allow_faults(false);
@@ -725,6 +749,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(keep_architectures_apart, roomy, 1)},
     {SCENARIO(do_not_cache_encrypted_sources, roomy, 1)},
     {SCENARIO(do_not_cache_an_import_without_spec_cache, roomy, 1)},
+    {SCENARIO(keep_tenants_apart_if_the_csidriver_declares_keys, roomy, 8), .args = SHARING},
     {SCENARIO(share_among_namespaces, roomy, 2), .args = SHARING},
     {SCENARIO(keep_sharing_after_credentials_are_revoked, roomy, 1), .args = SHARING},
     {SCENARIO(share_only_between_the_configured_namespaces, roomy, 1), .args = SHARING},

@@ -25,6 +25,7 @@
 #include "observe/writer.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/source_spec.h"
 #include "shared/volumes/clone_source_pvc.h"
@@ -354,7 +355,7 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
     };
     const json_t *class = dc_view_get(run->view, DC_KUBE_STORAGECLASS, NULL, spec.class);
-    const bool has_keys = dc_class_has_tenant_keys(class);
+    const bool has_keys = dc_lookup_class_traits(run->view, class).tenancy == DC_TENANCY_KEYS;
     const struct dc_proxy_request proxy = {.ns = has_keys ? o->ns : spec.volumes_ns,
                                            .origin = has_keys ? s->origin : NULL,
                                            .has_unique_name =

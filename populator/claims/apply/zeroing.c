@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "shared/volumes/class_traits.h"
 
 #define SAMPLE_MS 5000u
@@ -14,6 +14,12 @@
 static bool is_blank(const struct dc_observation *s)
 {
     return dc_json_at(s->recorded_source, "spec.blank") != NULL;
+}
+
+static bool is_tail_exempt(const struct dc_action_run *run)
+{
+    return dc_lookup_volume_traits(run->view, run->s->volume, run->s->class)
+               .zero_beyond_image == DC_TRAIT_NO;
 }
 
 /*
@@ -48,8 +54,8 @@ struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run)
         run->entry->unwritten[0] = '\0';
     return (struct dc_zeroing){
         .reads_as_zeros = is_unwritten && dc_volume_is_zeroed(run->view, s->volume, s->class),
-        .tail_is_exempt = has_clean_tail && dc_class_exempts_tail(s->class) &&
-                          can_skip_zeroing_after_image(s),
+        .tail_is_exempt =
+            has_clean_tail && is_tail_exempt(run) && can_skip_zeroing_after_image(s),
     };
 }
 
@@ -103,7 +109,7 @@ void dc_report_slow_zeroing(const struct dc_action_run *run)
     if (minutes <= 1)
         return;
     f->has_reported_slow_tail = true;
-    if (!s->class || dc_class_exempts_tail(s->class))
+    if (!s->class || is_tail_exempt(run))
         dc_add_event(run->out, DC_KUBE_NORMAL, "SlowZeroing",
                      "zeroing the rest of the volume takes about %" PRIu64 " minutes", minutes);
     else

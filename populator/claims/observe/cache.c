@@ -128,7 +128,7 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
     struct dc_cache_key *key = &s->cache.key;
 
     if (s->observed.class.is_static || s->observed.class.directory_per_namespace ||
-        dc_class_has_tenant_keys(class)) {
+        dc_lookup_class_traits(view, class).tenancy == DC_TENANCY_KEYS) {
         s->observed.cache.state = DC_CACHED_UNUSABLE;
         s->observed.cache.problem = "the StorageClass uses static PVs, or a separate directory "
                                     "or encryption key for each namespace";

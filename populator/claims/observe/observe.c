@@ -143,16 +143,13 @@ static void observe_access_modes(struct dc_view *view, const struct dc_observati
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
-static enum dc_clone_tail classify_clone_extra_space(struct dc_view *view, const json_t *class,
+static enum dc_clone_tail classify_clone_extra_space(const struct dc_storage_traits *traits,
                                                      bool block)
 {
-    if (!block || dc_class_exempts_tail(class))
+    if (!block || traits->zero_beyond_image == DC_TRAIT_NO ||
+        traits->new_space == DC_SPACE_ZEROS || traits->clones_end_in_zeros)
         return DC_CLONE_TAIL_ACCEPTABLE;
-    const struct dc_storage_traits traits = dc_lookup_class_traits(view, class);
-
-    if (traits.new_space == DC_SPACE_ZEROS || traits.clones_end_in_zeros)
-        return DC_CLONE_TAIL_ACCEPTABLE;
-    return traits.new_space == DC_SPACE_ERASED ? DC_CLONE_TAIL_NOISE : DC_CLONE_TAIL_UNKNOWN;
+    return traits->new_space == DC_SPACE_ERASED ? DC_CLONE_TAIL_NOISE : DC_CLONE_TAIL_UNKNOWN;
 }
 
 static void observe_class(struct dc_view *view, const struct dc_entry *e,
@@ -162,6 +159,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
                                       dc_json_str(s->claim, "spec.storageClassName"));
     const json_t *class = dc_class_of(view, s->claim);
     const char *provisioner = dc_json_text_or_empty(class, "provisioner");
+    const struct dc_storage_traits traits = dc_lookup_class_traits(view, class);
 
     s->class = class;
     *ret = (struct dc_obs_class){
@@ -172,9 +170,9 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .csi = class && dc_driver_is_installed(view, provisioner),
         .uses_front_class = dc_get_real_class_name(named) != NULL,
         .is_static = dc_class_is_static(class),
-        .per_tenant = dc_class_is_per_tenant(class),
+        .per_tenant = traits.tenancy != DC_TENANCY_NONE,
         .storage = dc_storage_of_class(view, class, s->observed.claim.block),
-        .clone_tail = classify_clone_extra_space(view, class, s->observed.claim.block),
+        .clone_tail = classify_clone_extra_space(&traits, s->observed.claim.block),
         .read_only = DC_READ_ONLY_WORKS,
         .fillable_volume = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
@@ -189,8 +187,8 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
     ret->needs_unique_name = !s->temporary_pvc && needs_unique_name(view, e, s);
     ret->directory_per_namespace =
         dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
-        !dc_class_mixes_namespaces(class);
-    (void)dc_class_has_per_pvc_secret(class, s->secret, sizeof s->secret);
+        !dc_class_mixes_namespaces(class, traits.tenancy);
+    (void)dc_class_has_per_pvc_secret(class, traits.tenancy, s->secret, sizeof s->secret);
     ret->listed = dc_get_permitted_mode(view, s->observer->agents, provisioner, class, false) ==
                   DC_MODE_LISTED;
     const json_t *selected =

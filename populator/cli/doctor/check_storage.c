@@ -116,57 +116,14 @@ static void check_fast_paths(const struct cli_observation *s, const json_t *clas
         cli_add_finding(f, CLI_OK, "drivers", advice.command, "%s:", advice.text);
 }
 
-/* Report invalid values of StorageClass annotations, which the controller ignores. */
-static void check_class_annotations(const json_t *class, struct cli_findings *f)
-{
-    static const struct {
-        const char *note, *one, *other;
-    } settings[] = {
-        {DC_ANNOTATION_FILL_MODE, "direct", "worker"},
-        {DC_ANNOTATION_PER_TENANT, "true", "false"},
-        {DC_ANNOTATION_PRIVATE, "true", "false"},
-        {DC_ANNOTATION_ZERO_BEYOND_IMAGE, "true", "false"},
-    };
-
-    for (size_t i = 0; i < DC_LEN(settings); i++) {
-        const char *annotation = settings[i].note,
-                   *value = dc_json_annotation(class, annotation);
-
-        if (strcmp(annotation, DC_ANNOTATION_PER_TENANT) == 0 &&
-            dc_annotation_equals(class, annotation, "tags"))
-            continue;
-        if (value && !dc_annotation_equals(class, annotation, settings[i].one) &&
-            !dc_annotation_equals(class, annotation, settings[i].other))
-            cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
-                            "class %s: %s is \"%.40s\"; expected %s or %s",
-                            dc_json_text_or_empty(class, "metadata.name"), annotation, value,
-                            settings[i].one, settings[i].other);
-    }
-}
-
-static void check_driver_annotations(const json_t *driver, struct cli_findings *f)
-{
-    const char *value = dc_json_annotation(driver, DC_ANNOTATION_PRIVATE);
-
-    cli_check_trait_annotations("CSIDriver", driver, f);
-    /* private-storage: "false" has no meaning on a CSIDriver. */
-    if (value && !dc_annotation_equals(driver, DC_ANNOTATION_PRIVATE, "true"))
-        cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
-                        "CSIDriver %s: " DC_ANNOTATION_PRIVATE " is \"%.40s\"; expected true",
-                        dc_name(driver), value);
-}
-
-/*
- * Suggest turning off unnecessary zeroing, unless an administrator has already set the
- * annotation to either value.
- */
+/* Suggest turning off unnecessary zeroing, unless it has been declared either way. */
 static void check_zeroing(const struct cli_observation *s, const json_t *class,
                           struct cli_findings *f)
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name");
+    const struct dc_storage_traits traits = dc_class_traits(class, s->list[CLI_DRIVERS].body);
 
-    if (dc_class_traits(class, s->list[CLI_DRIVERS].body).new_space != DC_SPACE_ERASED ||
-        dc_json_annotation(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
+    if (traits.new_space != DC_SPACE_ERASED || traits.zero_beyond_image != DC_TRAIT_UNKNOWN)
         return;
     dc_autofree char *advice = dc_xasprintf(DC_EXEMPT_TAIL_COMMAND, name);
 
@@ -198,14 +155,14 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name"),
                *driver = dc_json_text_or_empty(class, "provisioner");
+    const enum dc_tenancy tenancy = dc_class_traits(class, s->list[CLI_DRIVERS].body).tenancy;
     char shared[128], front[DC_CLASS_NAME_SIZE];
 
     /* A companion StorageClass (front class) is reported with the one that it stands for. */
     if (dc_get_real_class_name(class))
         return false;
-    check_class_annotations(class, f);
     cli_check_trait_annotations("StorageClass", class, f);
-    if (dc_class_has_per_pvc_secret(class, shared, sizeof shared)) {
+    if (dc_class_has_per_pvc_secret(class, tenancy, shared, sizeof shared)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
                         "derive Secret names from the PVC's namespace or annotations",
                         "class %s: its PVCs are neither populated nor backed up (%s)", name,
@@ -213,7 +170,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
         return false;
     }
     if (dc_class_shares_storage(class, shared, sizeof shared) &&
-        dc_class_mixes_namespaces(class)) {
+        dc_class_mixes_namespaces(class, tenancy)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
                         "use a class that includes the name of the PV or the PVC in that path",
                         "class %s: its PVCs are not populated, because they would all share "
@@ -254,7 +211,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
         !cli_check_response(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
     json_array_foreach (s->list[CLI_DRIVERS].body, i, driver)
-        check_driver_annotations(driver, f);
+        cli_check_trait_annotations("CSIDriver", driver, f);
     json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
         if (!check_class(s, class, f))
             continue;

@@ -12,18 +12,30 @@
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
-static const char *const trait_keys[] = {
-    DC_ANNOTATION_OUTLIVES_NODES,        DC_ANNOTATION_DETACH_STOPS_WRITES,
-    DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
-    DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES,
-    DC_ANNOTATION_EXACT_RESTORES,        DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
-    DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
-    DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES,
-    DC_ANNOTATION_SAFE_DUPLICATES,       DC_ANNOTATION_ZEROED,
-    DC_ANNOTATION_BACKGROUND_RESTORES,   DC_ANNOTATION_SAFE_DIRECT_MODE};
+static const char *const trait_keys[] = {DC_ANNOTATION_OUTLIVES_NODES,
+                                         DC_ANNOTATION_DETACH_STOPS_WRITES,
+                                         DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES,
+                                         DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
+                                         DC_ANNOTATION_MAX_SNAPSHOTS,
+                                         DC_ANNOTATION_ACCESS_MODES,
+                                         DC_ANNOTATION_EXACT_RESTORES,
+                                         DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
+                                         DC_ANNOTATION_SNAPSHOTS_ATOMIC,
+                                         DC_ANNOTATION_READ_ONLY_VIEWS,
+                                         DC_ANNOTATION_EXACT_CLONES,
+                                         DC_ANNOTATION_SLOW_RESTORES,
+                                         DC_ANNOTATION_SAFE_DUPLICATES,
+                                         DC_ANNOTATION_ZEROED,
+                                         DC_ANNOTATION_BACKGROUND_RESTORES,
+                                         DC_ANNOTATION_SAFE_DIRECT_MODE,
+                                         DC_ANNOTATION_FILL_MODE,
+                                         DC_ANNOTATION_PER_TENANT,
+                                         DC_ANNOTATION_ZERO_BEYOND_IMAGE,
+                                         DC_ANNOTATION_PRIVATE};
 
 /* Describe the valid values of an annotation. Returns NULL if it is already set to one. */
-static const char *describe_expected_value(const json_t *object, const char *key)
+static const char *describe_expected_value(const json_t *object, const char *key,
+                                           bool is_on_driver)
 {
     unsigned limit;
 
@@ -34,24 +46,28 @@ static const char *describe_expected_value(const json_t *object, const char *key
         return dc_parse_access_modes(dc_json_annotation(object, key))
                    ? NULL
                    : "a list such as ReadWriteOnce,ReadOnlyMany";
+    if (strcmp(key, DC_ANNOTATION_FILL_MODE) == 0)
+        return dc_annotation_equals(object, key, "direct") ||
+                       dc_annotation_equals(object, key, "worker")
+                   ? NULL
+                   : "direct or worker";
+    /* Only a StorageClass can declare that its volumes share storage. */
+    if (is_on_driver && strcmp(key, DC_ANNOTATION_PRIVATE) == 0)
+        return dc_annotation_equals(object, key, "true") ? NULL : "true";
     if (dc_annotation_equals(object, key, "true") || dc_annotation_equals(object, key, "false"))
         return NULL;
-    if (strcmp(key, DC_ANNOTATION_EXACT_RESTORES) != 0)
-        return "true or false";
-    return dc_annotation_equals(object, key, "read-only") ? NULL : "true, false or read-only";
+    if (strcmp(key, DC_ANNOTATION_EXACT_RESTORES) == 0)
+        return dc_annotation_equals(object, key, "read-only") ? NULL
+                                                              : "true, false or read-only";
+    if (strcmp(key, DC_ANNOTATION_PER_TENANT) == 0)
+        return dc_annotation_equals(object, key, "tags") ? NULL : "true, false or tags";
+    return "true or false";
 }
 
 static bool is_known_annotation(const char *key, bool is_on_driver)
 {
-    static const char *const driver_keys[] = {DC_ANNOTATION_PRIVATE, DC_ANNOTATION_BUNDLE};
-    static const char *const class_keys[] = {DC_ANNOTATION_PRIVATE, DC_ANNOTATION_FILL_MODE,
-                                             DC_ANNOTATION_PER_TENANT,
-                                             DC_ANNOTATION_ZERO_BEYOND_IMAGE};
-
-    if (dc_strings_contain(trait_keys, DC_LEN(trait_keys), key))
-        return true;
-    return is_on_driver ? dc_strings_contain(driver_keys, DC_LEN(driver_keys), key)
-                        : dc_strings_contain(class_keys, DC_LEN(class_keys), key);
+    return dc_strings_contain(trait_keys, DC_LEN(trait_keys), key) ||
+           (is_on_driver && strcmp(key, DC_ANNOTATION_BUNDLE) == 0);
 }
 
 static void check_annotation_names(const char *kind, const json_t *object,
@@ -75,7 +91,8 @@ void cli_check_trait_annotations(const char *kind, const json_t *object, struct 
     check_annotation_names(kind, object, f);
     for (size_t i = 0; i < DC_LEN(trait_keys); i++) {
         const char *value = dc_json_annotation(object, trait_keys[i]);
-        const char *expected = describe_expected_value(object, trait_keys[i]);
+        const char *expected =
+            describe_expected_value(object, trait_keys[i], strcmp(kind, "CSIDriver") == 0);
 
         if (value && expected)
             cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
@@ -86,11 +103,8 @@ void cli_check_trait_annotations(const char *kind, const json_t *object, struct 
 
 static bool is_valid_on_driver(const json_t *class, const char *key)
 {
-    /* private-storage: "false" has no meaning on a CSIDriver. */
-    if (strcmp(key, DC_ANNOTATION_PRIVATE) == 0)
-        return dc_annotation_equals(class, key, "true");
     return dc_strings_contain(trait_keys, DC_LEN(trait_keys), key) &&
-           !describe_expected_value(class, key);
+           !describe_expected_value(class, key, true);
 }
 
 /* Returns a new object. */
@@ -142,12 +156,24 @@ static struct trait make_trait(const char *annotation, enum dc_trait value)
                           value != DC_TRAIT_UNKNOWN, NULL, annotation};
 }
 
+/* Whether the trait has its value from this object's annotation. */
+static bool is_declared_by(const json_t *object, const struct trait *trait)
+{
+    if (!trait->annotation)
+        return false;
+    /* Other evidence can overrule these two. */
+    if (strcmp(trait->annotation, DC_ANNOTATION_PER_TENANT) == 0 ||
+        strcmp(trait->annotation, DC_ANNOTATION_FILL_MODE) == 0)
+        return dc_annotation_equals(object, trait->annotation, trait->value);
+    return !describe_expected_value(object, trait->annotation, false);
+}
+
 static json_t *describe_source(const json_t *class, const json_t *csi_driver,
                                const struct trait *trait, const char *driver_source)
 {
-    if (trait->annotation && !describe_expected_value(class, trait->annotation))
+    if (is_declared_by(class, trait))
         return json_sprintf("annotation %s", trait->annotation);
-    if (trait->annotation && !describe_expected_value(csi_driver, trait->annotation))
+    if (is_declared_by(csi_driver, trait))
         return json_sprintf("annotation %s of the CSIDriver", trait->annotation);
     if (trait->source)
         return json_string(trait->source);
@@ -167,6 +193,12 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
     static const char *const spaces[] = {[DC_SPACE_UNKNOWN] = "unknown",
                                          [DC_SPACE_ERASED] = "erased",
                                          [DC_SPACE_ZEROS] = "zeros"};
+    static const char *const tenancies[] = {[DC_TENANCY_NONE] = "false",
+                                            [DC_TENANCY_NAMESPACE] = "tags",
+                                            [DC_TENANCY_KEYS] = "true"};
+    static const char *const fill_modes[] = {[DC_DECLARED_NO_MODE] = "unset",
+                                             [DC_DECLARED_WORKER] = "worker",
+                                             [DC_DECLARED_DIRECT] = "direct"};
     /* Indexed by the bits of enum dc_access_mode. */
     static const char *const modes[] = {"unknown", "RWO",     "ROX",     "RWO,ROX",
                                         "RWX",     "RWO,RWX", "ROX,RWX", "RWO,ROX,RWX"};
@@ -212,6 +244,12 @@ json_t *cli_describe_traits(const json_t *class, const json_t *csi_drivers)
         {"safe-duplicate-pvs", dc_trait_name(t.safe_duplicates),
          t.safe_duplicates != DC_TRAIT_UNKNOWN, t.sources.duplicates,
          DC_ANNOTATION_SAFE_DUPLICATES},
+        {"fill-mode", fill_modes[t.fill_mode], false, NULL, DC_ANNOTATION_FILL_MODE},
+        {"provision-in-namespace", tenancies[t.tenancy], false,
+         t.tenancy != DC_TENANCY_NONE ? "parameters of the StorageClass" : NULL,
+         DC_ANNOTATION_PER_TENANT},
+        {"zero-beyond-image", format_bool(t.zero_beyond_image != DC_TRAIT_NO), false, NULL,
+         DC_ANNOTATION_ZERO_BEYOND_IMAGE},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

@@ -461,12 +461,10 @@ static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
     const json_t *class = dc_view_get(v, DC_KUBE_STORAGECLASS, NULL,
                                       dc_json_str(item, "claim.spec.storageClassName"));
     const char *driver = dc_json_text_or_empty(content, "spec.driver");
-    const bool by_default = dc_get_bool_annotation(
-        dc_view_get(v, DC_KUBE_CSIDRIVER, NULL, driver), DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
-        dc_driver_traits(driver)->snapshots_outlive_volume);
+    const struct dc_storage_traits traits =
+        dc_former_volume_traits(driver, false, class, dc_view_all(v, DC_KUBE_CSIDRIVER));
 
-    return !dc_get_bool_annotation(class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, by_default) &&
-           dc_is_snapshot_source_deleted(v, content);
+    return !traits.snapshots_outlive_volume && dc_is_snapshot_source_deleted(v, content);
 }
 
 /*

@@ -32,6 +32,18 @@ enum dc_new_space {
     DC_SPACE_ZEROS,
 };
 
+/* What a driver derives from a PVC's namespace. Each value includes the previous ones. */
+enum dc_tenancy {
+    DC_TENANCY_NONE,
+    /* A directory or a tag, so users' volumes must be provisioned in their namespace. */
+    DC_TENANCY_NAMESPACE,
+    /* Secrets or keys, so that applies to scratch volumes too, and nothing can be cached. */
+    DC_TENANCY_KEYS,
+};
+
+/* The value of the annotation fill-mode. */
+enum dc_declared_mode { DC_DECLARED_NO_MODE, DC_DECLARED_WORKER, DC_DECLARED_DIRECT };
+
 /* ReadWriteOncePod counts as ReadWriteOnce. */
 enum dc_access_mode { DC_RWO = 1, DC_ROX = 2, DC_RWX = 4 };
 
@@ -66,12 +78,17 @@ struct dc_storage_traits {
     bool serves_agents;
     /* Direct mode works. Only a test or a declaration makes this DC_TRAIT_YES. */
     enum dc_trait safe_direct_mode;
+    /* The controller's options also affect the mode; see fast_paths.h. */
+    enum dc_declared_mode fill_mode;
+    enum dc_tenancy tenancy;
     /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
     bool isolates_volumes;
     enum dc_volume_lifetime lifetime;
     /* A detach takes the disk away from its machine, even one that does not respond. */
     bool detach_stops_writes;
     enum dc_new_space new_space;
+    /* The space beyond an image is zeroed unless this is DC_TRAIT_NO. */
+    enum dc_trait zero_beyond_image;
     /* A clone reads as zeros beyond the size of its source, even if new volumes do not. */
     bool clones_end_in_zeros;
     /* The access modes that can work, for each volume mode. 0 if they are not known. */

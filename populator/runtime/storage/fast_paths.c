@@ -25,25 +25,25 @@ static const json_t *find_csi_driver(const struct dc_fast_path_facts *f)
     return dc_json_find(f->csi_drivers, "metadata.name", f->driver);
 }
 
+static struct dc_storage_traits get_driver_traits(const struct dc_fast_path_facts *f)
+{
+    return dc_former_volume_traits(f->driver, false, f->class, f->csi_drivers);
+}
+
 /* Returns DC_MODE_KNOWN if no setting decides, so that it is up to the driver's traits. */
 static enum dc_fill_mode get_configured_mode(const struct dc_fast_path_facts *f)
 {
-    if (!f->driver[0] || dc_class_lacks_csi(f->class) ||
-        dc_annotation_equals(f->class, DC_ANNOTATION_FILL_MODE, "worker"))
+    const enum dc_declared_mode declared = get_driver_traits(f).fill_mode;
+
+    if (!f->driver[0] || dc_class_lacks_csi(f->class) || declared == DC_DECLARED_WORKER)
         return DC_MODE_WORKER;
     if (f->listed)
         return DC_MODE_LISTED;
     if (f->listed_only)
         return DC_MODE_WORKER;
-    if (dc_driver_bundle(find_csi_driver(f))[0] ||
-        (is_own_class(f) && dc_annotation_equals(f->class, DC_ANNOTATION_FILL_MODE, "direct")))
+    if (dc_driver_bundle(find_csi_driver(f))[0] || declared == DC_DECLARED_DIRECT)
         return DC_MODE_LISTED;
     return DC_MODE_KNOWN;
-}
-
-static struct dc_storage_traits get_driver_traits(const struct dc_fast_path_facts *f)
-{
-    return dc_former_volume_traits(f->driver, false, f->class, f->csi_drivers);
 }
 
 enum dc_fill_mode dc_choose_fill_mode(const struct dc_fast_path_facts *f)
@@ -75,21 +75,23 @@ static unsigned find_untested_paths(const struct dc_fast_path_facts *f)
     return paths;
 }
 
-static void advise_test(const json_t *class, unsigned paths, const char *ns,
+static void advise_test(const struct dc_fast_path_facts *f, unsigned paths, const char *ns,
                         struct dc_fast_path_advice *ret)
 {
     static const char *const names[] = {[DC_WANTS_DIRECT_MODE] = "direct mode",
                                         [DC_WANTS_DUPLICATES] = "duplicate PVs",
                                         [DC_WANTS_DIRECT_MODE | DC_WANTS_DUPLICATES] =
                                             "direct mode and duplicate PVs"};
-    const bool needs_ns = ns && dc_class_has_tenant_keys(class);
+    const bool needs_ns =
+        ns && dc_class_traits(f->class, f->csi_drivers).tenancy == DC_TENANCY_KEYS;
 
     (void)snprintf(ret->text, sizeof ret->text,
                    "StorageClass %s has not been tested with %s, so Decant uses a slower "
                    "method. To test and enable the faster one, an administrator can run",
-                   dc_name(class), names[paths]);
+                   dc_name(f->class), names[paths]);
     (void)snprintf(ret->command, sizeof ret->command, DC_CLASS_TEST_COMMAND "%s%s",
-                   dc_name(class), needs_ns ? " --proof-namespace " : "", needs_ns ? ns : "");
+                   dc_name(f->class), needs_ns ? " --proof-namespace " : "",
+                   needs_ns ? ns : "");
 }
 
 static void advise_declaration(const char *kind, const json_t *object,
@@ -114,7 +116,7 @@ bool dc_advise_on_fast_paths(const struct dc_fast_path_facts *f, unsigned wanted
     /* The test needs several new volumes that do not share storage. */
     if (paths && is_own && !is_static &&
         !dc_class_shares_storage(f->class, directory, sizeof directory))
-        advise_test(f->class, paths, ns, ret);
+        advise_test(f, paths, ns, ret);
     else if (!(paths & DC_WANTS_DUPLICATES) || !dc_find_volume_manager(f->volume))
         return false;
     else if (is_own || is_static)

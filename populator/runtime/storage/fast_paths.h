@@ -14,6 +14,12 @@
 /* A format string, whose argument is the name of a StorageClass. */
 #define DC_CLASS_TEST_COMMAND "kubectl decant doctor --storage-class %s --record"
 
+enum dc_fill_mode {
+    DC_MODE_WORKER,
+    DC_MODE_KNOWN,  /* Use agents, and fall back to worker pods. */
+    DC_MODE_LISTED, /* An administrator or vendor has chosen agents, so there is no fallback. */
+};
+
 /* The storage of a PV, or of the future volumes of a StorageClass. */
 struct dc_fast_path_facts {
     const char *driver;        /* The CSI driver, or "" if there is none. */

@@ -110,12 +110,12 @@ bool dc_class_is_private(const json_t *class, bool is_isolated)
     return is_known && !dc_class_shares_storage(class, ignored, sizeof ignored);
 }
 
-bool dc_class_mixes_namespaces(const json_t *class)
+bool dc_class_mixes_namespaces(const json_t *class, enum dc_tenancy tenancy)
 {
     char place[512];
 
     return dc_class_shares_storage(class, place, sizeof place) &&
-           !(dc_class_is_per_tenant(class) && dc_has_namespace_template(place));
+           !(tenancy != DC_TENANCY_NONE && dc_has_namespace_template(place));
 }
 
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates)

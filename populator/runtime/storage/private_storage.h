@@ -7,6 +7,7 @@
  */
 #pragma once
 #include "runtime/names.h"
+#include "runtime/storage/drivers.h"
 
 /*
  * "true" or "false". Administrators set it on a StorageClass to override the detection. Decant
@@ -27,7 +28,7 @@ bool dc_class_names_storage_after_claim(const json_t *class);
  */
 bool dc_class_is_private(const json_t *class, bool is_isolated);
 /* Whether PVCs from different namespaces would share a directory. */
-bool dc_class_mixes_namespaces(const json_t *class);
+bool dc_class_mixes_namespaces(const json_t *class, enum dc_tenancy tenancy);
 /*
  * Whether deleting this provisioned PV certainly deletes no other PV's data. `class` may be
  * NULL. `driver_isolates` means that the driver creates a disk or subvolume for each PV.

@@ -119,32 +119,25 @@ static const char *find_secret_with(const json_t *class, const char *template)
     return NULL;
 }
 
-/* ceph-csi passes the PVC's namespace to every KMS as the tenant (internal/kms). */
-bool dc_class_has_tenant_keys(const json_t *class)
+enum dc_tenancy dc_detect_tenancy(const json_t *class)
 {
-    return dc_get_bool_annotation(class, DC_ANNOTATION_PER_TENANT,
-                                  find_secret_with(class, "${pvc.") ||
-                                      dc_class_parameter(class, "encryptionKMSID"));
-}
-
-bool dc_class_is_per_tenant(const json_t *class)
-{
-    bool is = dc_class_has_tenant_keys(class) ||
-              dc_annotation_equals(class, DC_ANNOTATION_PER_TENANT, "tags");
     const char *key;
     json_t *value;
 
+    /* ceph-csi passes the PVC's namespace to every KMS as the tenant (internal/kms). */
+    if (find_secret_with(class, "${pvc.") || dc_class_parameter(class, "encryptionKMSID"))
+        return DC_TENANCY_KEYS;
     json_object_foreach (json_object_get(class, "parameters"), key, value)
-        is = is ||
-             (json_is_string(value) && dc_has_namespace_template(json_string_value(value)));
-    return !dc_class_is_static(class) &&
-           dc_get_bool_annotation(class, DC_ANNOTATION_PER_TENANT, is);
+        if (json_is_string(value) && dc_has_namespace_template(json_string_value(value)))
+            return DC_TENANCY_NAMESPACE;
+    return DC_TENANCY_NONE;
 }
 
-bool dc_class_has_per_pvc_secret(const json_t *class, char *ret, size_t size)
+bool dc_class_has_per_pvc_secret(const json_t *class, enum dc_tenancy tenancy, char *ret,
+                                 size_t size)
 {
     const char *key =
-        find_secret_with(class, dc_class_is_per_tenant(class) ? "${pvc.name}" : "${pvc.");
+        find_secret_with(class, tenancy == DC_TENANCY_NONE ? "${pvc." : "${pvc.name}");
 
     ret[0] = '\0';
     if (key)

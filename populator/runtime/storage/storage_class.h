@@ -12,6 +12,7 @@
 
 #include "base/text/json.h"
 #include "runtime/names.h"
+#include "runtime/storage/drivers.h"
 
 struct dc_view;
 
@@ -19,14 +20,6 @@ struct dc_view;
 #define DC_FRONT_PROVISIONER DC_PREFIX "front"
 #define DC_FRONT_SUFFIX      "-decant"
 #define DC_CLASS_NAME_SIZE   (254 + sizeof DC_FRONT_SUFFIX)
-
-/* StorageClass annotations with which an administrator overrides the detected behaviour. */
-#define DC_ANNOTATION_PER_TENANT          DC_PREFIX "provision-in-namespace"
-#define DC_ANNOTATION_ZEROED              DC_PREFIX "reads-as-zeros"
-#define DC_ANNOTATION_ZERO_BEYOND_IMAGE   DC_PREFIX "zero-beyond-image"
-#define DC_ANNOTATION_EXACT_RESTORES      DC_PREFIX "exact-restores"
-#define DC_ANNOTATION_BACKGROUND_RESTORES DC_PREFIX "background-restores"
-#define DC_ANNOTATION_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker". */
 
 /* On a PVC, for local-path-provisioner: "local" requests a PV to which fsGroup applies. */
 #define DC_ANNOTATION_VOLUME_TYPE "volumeType"
@@ -46,19 +39,6 @@ bool dc_annotation_equals(const json_t *object, const char *annotation, const ch
 /* Returns the value of a "true" or "false" annotation, or `otherwise` if it is neither. */
 bool dc_get_bool_annotation(const json_t *object, const char *annotation, bool otherwise);
 
-/* Whether an administrator has exempted the space beyond an image from zeroing. */
-static inline bool dc_class_exempts_tail(const json_t *class)
-{
-    return dc_annotation_equals(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "false");
-}
-
-/*
- * A format string for the command that disables zeroing beyond the image. Its argument is the
- * StorageClass's name.
- */
-#define DC_EXEMPT_TAIL_COMMAND \
-    "kubectl annotate --overwrite storageclass %s " DC_ANNOTATION_ZERO_BEYOND_IMAGE "=false"
-
 /* Returns a StorageClass parameter, or NULL. Like drivers, it ignores the case of the name. */
 const char *dc_class_parameter(const json_t *class, const char *name);
 /*
@@ -71,14 +51,6 @@ const char *dc_class_fs_type(const json_t *class);
  * every spelling of Go's ParseBool.
  */
 bool dc_parameter_is_on(const char *value);
-
-/* --- Direct mode or worker mode --- */
-
-enum dc_fill_mode {
-    DC_MODE_WORKER,
-    DC_MODE_KNOWN,  /* Use agents, and fall back to worker pods. */
-    DC_MODE_LISTED, /* An administrator has chosen agents, so there is no fallback. */
-};
 
 /* --- Classes without CSI --- */
 
@@ -110,14 +82,13 @@ const json_t *dc_class_of(struct dc_view *view, const json_t *claim);
 
 /* Whether a parameter's value contains a template for the PVC's namespace. */
 bool dc_has_namespace_template(const char *value);
-/* Whether the driver has to see the user's namespace: for a directory, a tag or a key. */
-bool dc_class_is_per_tenant(const json_t *class);
-/* Whether even a scratch volume needs Secrets or keys from the user's namespace. */
-bool dc_class_has_tenant_keys(const json_t *class);
+/* Returns what the parameters alone show. traits.c combines that with the annotations. */
+enum dc_tenancy dc_detect_tenancy(const json_t *class);
 /*
  * Whether the StorageClass derives a Secret from the PVC in a way that fails for temporary
  * PVCs. If so, `ret` gets the parameter as "KEY: VALUE".
  */
-bool dc_class_has_per_pvc_secret(const json_t *class, char *ret, size_t size);
+bool dc_class_has_per_pvc_secret(const json_t *class, enum dc_tenancy tenancy, char *ret,
+                                 size_t size);
 /* Whether the provisioner or a template reads this key of a PVC's "labels" or "annotations". */
 bool dc_class_uses_metadata_key(const json_t *class, const char *where, const char *key);

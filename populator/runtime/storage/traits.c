@@ -63,6 +63,7 @@ static void override_volumes(const json_t *object, struct dc_storage_traits *t)
                                                     t->detach_stops_writes);
     override_trait(object, DC_ANNOTATION_SAFE_DUPLICATES, &t->safe_duplicates);
     override_trait(object, DC_ANNOTATION_SAFE_DIRECT_MODE, &t->safe_direct_mode);
+    override_trait(object, DC_ANNOTATION_ZERO_BEYOND_IMAGE, &t->zero_beyond_image);
     if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
     if (dc_annotation_equals(object, DC_ANNOTATION_OUTLIVES_NODES, "false"))
@@ -150,6 +151,57 @@ static void override_snapshots(const json_t *object, struct dc_storage_traits *t
     override_trait(object, DC_ANNOTATION_SNAPSHOTS_ATOMIC, &t->snapshots_atomic);
 }
 
+/* "tags" adds a need for the namespace. It does not deny that there are separate keys. */
+static void override_tenancy(const json_t *object, struct dc_storage_traits *t)
+{
+    if (dc_annotation_equals(object, DC_ANNOTATION_PER_TENANT, "true"))
+        t->tenancy = DC_TENANCY_KEYS;
+    if (dc_annotation_equals(object, DC_ANNOTATION_PER_TENANT, "tags") &&
+        t->tenancy == DC_TENANCY_NONE)
+        t->tenancy = DC_TENANCY_NAMESPACE;
+    if (dc_annotation_equals(object, DC_ANNOTATION_PER_TENANT, "false"))
+        t->tenancy = DC_TENANCY_NONE;
+}
+
+/* Parameters can show that a driver needs the namespace, but not that it does not. */
+static void apply_tenancy_parameters(const json_t *class, struct dc_storage_traits *t)
+{
+    const enum dc_tenancy detected = dc_detect_tenancy(class);
+
+    if (detected > t->tenancy)
+        t->tenancy = detected;
+}
+
+static enum dc_declared_mode parse_fill_mode(const json_t *object)
+{
+    if (dc_annotation_equals(object, DC_ANNOTATION_FILL_MODE, "worker"))
+        return DC_DECLARED_WORKER;
+    return dc_annotation_equals(object, DC_ANNOTATION_FILL_MODE, "direct")
+               ? DC_DECLARED_DIRECT
+               : DC_DECLARED_NO_MODE;
+}
+
+/*
+ * Any PV can reference any StorageClass. So every class can choose worker pods, but only the
+ * driver's own class can choose agents. A CSIDriver cannot choose them for a class that has
+ * failed its test.
+ */
+static enum dc_declared_mode judge_fill_mode(const char *driver, const json_t *class,
+                                             const json_t *csi_drivers)
+{
+    const enum dc_declared_mode of_class = parse_fill_mode(class);
+    const enum dc_declared_mode of_driver =
+        parse_fill_mode(dc_json_find(csi_drivers, "metadata.name", driver));
+
+    if (of_class == DC_DECLARED_WORKER ||
+        (of_class == DC_DECLARED_DIRECT && dc_json_text_is(class, "provisioner", driver)))
+        return of_class;
+    if (of_driver == DC_DECLARED_DIRECT &&
+        dc_annotation_equals(class, DC_ANNOTATION_SAFE_DIRECT_MODE, "false"))
+        return DC_DECLARED_NO_MODE;
+    return of_driver;
+}
+
 static void apply_sharing_parameters(const json_t *class, struct dc_storage_traits *t)
 {
     const char *shares = dc_class_parameter(class, "maxShares");
@@ -205,6 +257,7 @@ static void apply_disk_traits(struct dc_storage_traits *t)
 static void apply_annotations(const json_t *object, bool is_block, struct dc_storage_traits *t)
 {
     override_volumes(object, t);
+    override_tenancy(object, t);
     override_snapshots(object, t);
     if (!is_block)
         override_exactness(object, t);
@@ -232,7 +285,12 @@ static struct dc_storage_traits resolve_traits(struct volume_facts volume, const
         apply_disk_traits(&traits);
     apply_sharing_parameters(class, &traits);
     apply_snapshot_parameters(class, &traits);
+    apply_tenancy_parameters(class, &traits);
     apply_annotations(class, volume.is_block, &traits);
+    /* Nothing is provisioned for a class of static PVs. */
+    if (dc_class_is_static(class))
+        traits.tenancy = DC_TENANCY_NONE;
+    traits.fill_mode = judge_fill_mode(volume.driver, class, csi_drivers);
     return traits;
 }
 
@@ -257,8 +315,10 @@ struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
                                        .encrypted = dc_class_parameter(own, "encrypted"),
                                        .is_block = block,
                                        .is_formatted_disk = dc_class_formats_disks(own)};
+    struct dc_storage_traits traits = resolve_traits(facts, own, csi_drivers);
 
-    return resolve_traits(facts, own, csi_drivers);
+    traits.fill_mode = judge_fill_mode(driver, class, csi_drivers);
+    return traits;
 }
 
 struct dc_storage_traits dc_class_traits(const json_t *class, const json_t *csi_drivers)

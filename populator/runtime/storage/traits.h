@@ -10,10 +10,13 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
-/*
- * The annotations of StorageClasses and CSIDrivers that declare traits. storage_class.h has
- * further ones, for zeroing and restores.
- */
+/* The annotations of StorageClasses and CSIDrivers that declare traits. */
+#define DC_ANNOTATION_PER_TENANT               DC_PREFIX "provision-in-namespace"
+#define DC_ANNOTATION_FILL_MODE                DC_PREFIX "fill-mode"
+#define DC_ANNOTATION_ZEROED                   DC_PREFIX "reads-as-zeros"
+#define DC_ANNOTATION_ZERO_BEYOND_IMAGE        DC_PREFIX "zero-beyond-image"
+#define DC_ANNOTATION_EXACT_RESTORES           DC_PREFIX "exact-restores"
+#define DC_ANNOTATION_BACKGROUND_RESTORES      DC_PREFIX "background-restores"
 #define DC_ANNOTATION_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
 #define DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
 #define DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
@@ -29,6 +32,13 @@
 #define DC_ANNOTATION_SAFE_DIRECT_MODE         DC_PREFIX "safe-direct-mode"
 
 /*
+ * A format string for the command that disables zeroing beyond the image. Its argument is the
+ * StorageClass's name.
+ */
+#define DC_EXEMPT_TAIL_COMMAND \
+    "kubectl annotate --overwrite storageclass %s " DC_ANNOTATION_ZERO_BEYOND_IMAGE "=false"
+
+/*
  * Returns the traits of a StorageClass. Whether restores are exact, snapshots are atomic, and
  * snapshots can be mounted in place is reported for Filesystem volumes.
  */
@@ -41,7 +51,10 @@ struct dc_storage_traits dc_class_traits(const json_t *class, const json_t *csi_
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class,
                                           const json_t *csi_drivers);
 
-/* Returns the traits of a volume whose PV is gone. A class of another driver is ignored. */
+/*
+ * Returns the traits of a volume whose PV is gone. A class of another driver is ignored, except
+ * that it can choose worker mode.
+ */
 struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
                                                  const json_t *class,
                                                  const json_t *csi_drivers);

@@ -81,12 +81,13 @@ static const char *choose_scratch_class(const struct dc_device_clone_spec *spec)
 static const json_t *find_user_pvc(const struct dc_device_clone_spec *spec)
 {
     const json_t *class = dc_class_of(spec->view, spec->volume);
+    const enum dc_tenancy tenancy = dc_lookup_class_traits(spec->view, class).tenancy;
     char ignored[64];
 
-    if (!dc_class_has_tenant_keys(class) ||
+    if (tenancy != DC_TENANCY_KEYS ||
         !dc_json_text_is(class, "provisioner", get_driver(spec)) ||
         !dc_class_has_keys_of(spec->view, class, spec->volume) ||
-        dc_class_has_per_pvc_secret(class, ignored, sizeof ignored) ||
+        dc_class_has_per_pvc_secret(class, tenancy, ignored, sizeof ignored) ||
         dc_class_shares_storage(class, ignored, sizeof ignored) ||
         choose_scratch_class(spec)[0])
         return NULL;

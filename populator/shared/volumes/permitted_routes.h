@@ -11,7 +11,7 @@
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/fast_paths.h"
 #include "shared/agent_client/agent_settings.h"
 
 struct dc_permitted_routes {

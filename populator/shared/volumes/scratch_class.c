@@ -8,7 +8,7 @@
 
 #include "base/num.h"
 #include "runtime/storage/private_storage.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "shared/volumes/class_traits.h"
 
 #define CSI_PREFIX "csi.storage.k8s.io/"
@@ -137,12 +137,13 @@ static bool can_be_cleaned_up(struct dc_view *view, const json_t *class,
 static bool is_usable(struct dc_view *view, const json_t *class,
                       const struct dc_scratch_source *source)
 {
+    const enum dc_tenancy tenancy = dc_lookup_class_traits(view, class).tenancy;
     char ignored[64];
 
     return dc_json_text_is(class, "provisioner", source->driver) &&
            !dc_class_shares_storage(class, ignored, sizeof ignored) &&
-           !dc_class_has_per_pvc_secret(class, ignored, sizeof ignored) &&
-           (source->is_snapshot || !dc_class_has_tenant_keys(class)) &&
+           !dc_class_has_per_pvc_secret(class, tenancy, ignored, sizeof ignored) &&
+           (source->is_snapshot || tenancy != DC_TENANCY_KEYS) &&
            can_read_source(view, class, source);
 }
 

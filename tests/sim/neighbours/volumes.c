@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 

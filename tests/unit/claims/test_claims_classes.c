@@ -10,11 +10,12 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "shared/source_spec/source_spec.h"
 #include "shared/volumes/cache_pvc.h"
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/quota.h"
+#include "shared/volumes/scratch_class.h"
 #include "shared/worker_pod/worker_pod.h"
 
 #define RBD "rook-ceph.rbd.csi.ceph.com"
@@ -76,11 +77,50 @@ TEST_WITH(per_namespace_storage_classes_are_recognised, begin, end)
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const json_t *class = put_class("csi.example", rows[i].notes, rows[i].parameters);
+        const enum dc_tenancy tenancy = dc_lookup_class_traits(view, class).tenancy;
 
-        if (dc_class_is_per_tenant(class) != rows[i].per_tenant ||
-            dc_class_has_tenant_keys(class) != rows[i].has_keys ||
-            dc_class_mixes_namespaces(class) != rows[i].mixes)
+        if ((tenancy != DC_TENANCY_NONE) != rows[i].per_tenant ||
+            (tenancy == DC_TENANCY_KEYS) != rows[i].has_keys ||
+            dc_class_mixes_namespaces(class, tenancy) != rows[i].mixes)
             fail_msg("%s: %s %s", rows[i].name, rows[i].notes, rows[i].parameters);
+    }
+}
+
+#define TENANCY(value) "'" DC_ANNOTATION_PER_TENANT "':'" value "'"
+#define KMS            "'encryptionKMSID':'vault'"
+#define TAG            "'tag':'${pvc.namespace}'"
+
+TEST_WITH(a_csidriver_can_require_the_namespace_but_not_waive_it, begin, end)
+{
+    static const struct {
+        const char *name;
+        const char *of_driver, *parameters, *of_class;
+        enum dc_tenancy expected;
+    } rows[] = {
+        {"keys", TENANCY("true"), "", "", DC_TENANCY_KEYS},
+        {"tags", TENANCY("tags"), "", "", DC_TENANCY_NAMESPACE},
+        {"an invalid value", TENANCY("yes"), "", "", DC_TENANCY_NONE},
+        {"false hides no keys", TENANCY("false"), KMS, "", DC_TENANCY_KEYS},
+        {"false hides no template", TENANCY("false"), TAG, "", DC_TENANCY_NAMESPACE},
+        {"tags hide no keys", TENANCY("tags"), KMS, "", DC_TENANCY_KEYS},
+        {"a template hides no keys", TENANCY("true"), TAG, "", DC_TENANCY_KEYS},
+        {"the class's tags hide no keys", TENANCY("true"), "", TENANCY("tags"),
+         DC_TENANCY_KEYS},
+        {"the class opts out", TENANCY("true"), "", TENANCY("false"), DC_TENANCY_NONE},
+        {"the class opts in", TENANCY("false"), "", TENANCY("true"), DC_TENANCY_KEYS},
+    };
+    const struct dc_scratch_source source = {.driver = "csi.example", .target_class = "own"};
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        view_put_text(view, DC_KUBE_CSIDRIVER,
+                      "{'metadata':{'name':'csi.example','annotations':{%s}}}",
+                      rows[i].of_driver);
+        const json_t *class = put_class("csi.example", rows[i].of_class, rows[i].parameters);
+        const bool has_scratch_class = json_array_size(dc_scratch_classes(view, &source)) > 0;
+
+        if (dc_lookup_class_traits(view, class).tenancy != rows[i].expected ||
+            has_scratch_class == (rows[i].expected == DC_TENANCY_KEYS))
+            fail_msg("%s", rows[i].name);
     }
 }
 

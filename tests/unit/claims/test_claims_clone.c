@@ -13,7 +13,7 @@
 #include "observe/clone_grants.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/clone_source_pvc.h"
 
@@ -306,7 +306,8 @@ TEST(secret_names_that_depend_on_the_pvc_are_detected)
 
         (void)snprintf(text, sizeof text, "{'parameters':{%s}}", rows[i].parameters);
         dc_autojson json_t *class = parse(text);
-        assert_int_equal(dc_class_has_per_pvc_secret(class, found, sizeof found),
+        assert_int_equal(dc_class_has_per_pvc_secret(
+                             class, dc_class_traits(class, NULL).tenancy, found, sizeof found),
                          rows[i].claim[0] != '\0');
         assert_string_equal(found, rows[i].claim);
         assert_int_equal(dc_class_has_secret_template(class), rows[i].snapshot);

@@ -25,6 +25,7 @@
 #define DIRECT(object, value)     object "@" DC_ANNOTATION_SAFE_DIRECT_MODE "='" value "' "
 #define DUPLICATES(object, value) object "@" DC_ANNOTATION_SAFE_DUPLICATES "='" value "' "
 #define MODE(value)               "class@" DC_ANNOTATION_FILL_MODE "=" value " "
+#define DRIVER_MODE(value)        "csi@" DC_ANNOTATION_FILL_MODE "=" value " "
 #define MAYASTOR                  DRIVER("io.openebs.csi-mayastor")
 #define FOREIGN_CLASS             "class.provisioner=csi.decant.dev "
 #define STATIC_CLASS              "class.provisioner=kubernetes.io/no-provisioner "
@@ -105,6 +106,24 @@ static const struct scene_case each_declaration_enables_one_fast_path[] = {
 
 SCENE_TEST(each_declaration_enables_one_fast_path, BASE, add_routes);
 
+static const struct scene_case a_csidriver_chooses_the_mode_unless_it_is_overruled[] = {
+    {"direct", DRIVER_MODE("direct"), "listed"},
+    {"direct for a PV without a class", DRIVER_MODE("direct") "class=null", "listed"},
+    {"another driver's choice", DRIVER_MODE("direct") "csi.metadata.name=third", "worker"},
+    {"--listed-drivers-only", DRIVER_MODE("direct") "listedOnly=true", "worker"},
+    {"the class chooses worker pods", DRIVER_MODE("direct") MODE("worker"), "worker"},
+    {"another driver's class does", DRIVER_MODE("direct") FOREIGN_CLASS MODE("worker"),
+     "worker"},
+    {"the class has failed its test", DRIVER_MODE("direct") DIRECT("class", "false"), "worker"},
+    {"worker overrides the test", DRIVER_MODE("worker") DIRECT("class", "true"), "worker"},
+    {"worker overrides --direct-driver", DRIVER_MODE("worker") "listed=true", "worker"},
+    {"the class chooses agents", DRIVER_MODE("worker") MODE("direct"), "listed"},
+    {"another driver's class cannot",
+     DRIVER_MODE("worker") FOREIGN_CLASS MODE("direct") "listed=true", "worker"},
+};
+
+SCENE_TEST(a_csidriver_chooses_the_mode_unless_it_is_overruled, BASE, add_routes);
+
 static const struct scene_case the_class_of_another_driver_can_only_forbid[] = {
     {"its driver is tested", FOREIGN_CLASS, "worker"},
     {"its provisioner is tested", WITHOUT_CSI("azureDisk", "rancher.io/local-path"), "worker"},
@@ -172,6 +191,9 @@ static const struct scene_case one_command_enables_what_is_untested[] = {
     {"both are recorded", DIRECT("class", "true") DUPLICATES("class", "true"), ""},
     {"a tested driver", DRIVER("nfs.csi.k8s.io"), ""},
     {"a class with Secrets in each namespace", TENANT_KEYS IN_NAMESPACE,
+     "direct duplicate " CLASS_TEST " --proof-namespace shop"},
+    {"a driver with keys for each namespace",
+     "csi@" DC_ANNOTATION_PER_TENANT "='true' " IN_NAMESPACE,
      "direct duplicate " CLASS_TEST " --proof-namespace shop"},
     {"no such namespace is known", TENANT_KEYS, "direct duplicate " CLASS_TEST},
     {"a PV without a class", "class=null", DECLARE("csidriver other")},

@@ -17,6 +17,7 @@ decant_test(unit claims_grants LINK decant_claims
 target_compile_definitions(test_claims_grants PRIVATE ADMISSION_YAML="${PROJECT_SOURCE_DIR}/deploy/cdi/admission.yaml"
     RELEASED_POLICY_YAML="${CMAKE_CURRENT_LIST_DIR}/data/released-clone-policy.yaml")
 decant_test(unit claims_classes LINK decant_shared SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
+decant_test(unit claims_zeroing LINK decant_claims SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 decant_scene_test(claims_evidence decant_claims)
 target_link_options(test_claims_evidence PRIVATE -Wl,--wrap=dc_worker_share_pod,--wrap=dc_record_handover)
 decant_scene_test(claims_released_volumes decant_claims)

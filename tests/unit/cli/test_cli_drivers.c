@@ -213,8 +213,17 @@ TEST(ignored_annotations_with_our_prefix_are_reported)
          "StorageClass x: " DC_PREFIX "outlives-node is not a known StorageClass annotation"},
         {"a misspelt trait of a CSIDriver", true, DC_PREFIX "max-snapshot", "3",
          "CSIDriver x: " DC_PREFIX "max-snapshot is not a known CSIDriver annotation"},
-        {"a StorageClass setting on a CSIDriver", true, DC_ANNOTATION_FILL_MODE, "direct",
-         "fill-mode is not a known CSIDriver annotation"},
+        {"the mode of a CSIDriver", true, DC_ANNOTATION_FILL_MODE, "direct", NULL},
+        {"an invalid mode of a CSIDriver", true, DC_ANNOTATION_FILL_MODE, "true",
+         "fill-mode is \"true\"; expected direct or worker"},
+        {"a CSIDriver that needs the namespace", true, DC_ANNOTATION_PER_TENANT, "tags", NULL},
+        {"an invalid need for the namespace", true, DC_ANNOTATION_PER_TENANT, "keys",
+         "is \"keys\"; expected true, false or tags"},
+        {"a CSIDriver without zeroing", true, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "false", NULL},
+        {"an invalid exemption from zeroing", true, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "no",
+         "is \"no\"; expected true or false"},
+        {"an invalid private-storage of a StorageClass", false, DC_ANNOTATION_PRIVATE, "no",
+         "is \"no\"; expected true or false"},
         {"a bundle on a StorageClass", false, DC_ANNOTATION_BUNDLE, "a/b",
          "bundle is not a known StorageClass annotation"},
         {"an invalid trait value of a CSIDriver", true, DC_ANNOTATION_SLOW_RESTORES, "yes",
@@ -425,6 +434,15 @@ static void expect_trait(const json_t *class, const char *name, const char *valu
 
     assert_string_equal(dc_json_text_or_empty(trait, "value"), value);
     assert_non_null(strstr(dc_json_text_or_empty(trait, "source"), source));
+}
+
+TEST(an_overruled_annotation_is_not_shown_as_the_source)
+{
+    dc_autojson json_t *class =
+        json_pack("{s{ss} s{s{ss}}}", "parameters", "encryptionKMSID", "vault", "metadata",
+                  "annotations", DC_ANNOTATION_PER_TENANT, "tags");
+
+    expect_trait(class, "provision-in-namespace", "true", "parameters");
 }
 
 TEST(traits_are_validated_and_attributed)

@@ -59,6 +59,7 @@ TEST(prints_traits_to_paste_into_the_csi_driver)
     assert_non_null(snippet);
     assert_string_equal(snippet, "CSIDriver example:\nmetadata:\n  annotations:\n"
                                  "    " DC_ANNOTATION_MAX_SNAPSHOTS ": \"8\"\n"
+                                 "    " DC_ANNOTATION_FILL_MODE ": \"worker\"\n"
                                  "    " DC_ANNOTATION_EXACT_RESTORES ": \"true\"\n");
     p.csi_drivers = NULL;
     assert_null(strstr(print_report(&p), "CSIDriver"));

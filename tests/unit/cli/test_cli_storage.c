@@ -8,6 +8,7 @@
 #include "cli/doctor/storage_traits.h"
 #include "lib/scene.h"
 #include "lib/test.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 
@@ -96,15 +97,17 @@ SCENE_TEST(one_restore_does_not_overrule_a_known_trait, BASE, add_trusted_counts
 static void add_deletions(struct scene *s)
 {
     const json_t *volume = scene_get(s, "pv"), *class = scene_get(s, "class");
+    dc_autojson json_t *drivers = scene_list(s, DC_KUBE_CSIDRIVER);
 
-    scene_add(s, class_test_may_delete(volume, class, DC_STORAGE_PRIVATE), "private");
-    scene_add(s, class_test_may_delete(volume, class, DC_STORAGE_UNKNOWN), "unknown");
-    scene_add(s, class_test_may_delete(volume, class, DC_STORAGE_SHARED), "shared");
+    scene_add(s, class_test_may_delete(volume, class, drivers, DC_STORAGE_PRIVATE), "private");
+    scene_add(s, class_test_may_delete(volume, class, drivers, DC_STORAGE_UNKNOWN), "unknown");
+    scene_add(s, class_test_may_delete(volume, class, drivers, DC_STORAGE_SHARED), "shared");
 }
 
 static const struct scene_case only_new_private_volumes_are_deleted[] = {
     {"an unknown driver", "", "private"},
     {"a driver with private volumes", DRIVER("ebs.csi.aws.com"), "private unknown"},
+    {"the CSIDriver declares them", DRIVER_DECLARES(PRIVATE, "true"), "private unknown"},
     {"a static PV", "pv@" DC_ANNOTATION_PROVISIONED_BY "=null", ""},
     {"a PV that Kubernetes has matched", "pv@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes", ""},
 };

@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "lib/test.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
 
 #define NFS "nfs.csi.k8s.io"
 
@@ -111,7 +112,8 @@ TEST(directories_can_collide_by_name_or_namespace)
                       cases[i].key, cases[i].value, cases[i].other_key, cases[i].other_value);
 
         if (dc_class_names_storage_after_claim(class) != cases[i].named_after_claim ||
-            dc_class_mixes_namespaces(class) != cases[i].mixes_namespaces)
+            dc_class_mixes_namespaces(class, dc_class_traits(class, NULL).tenancy) !=
+                cases[i].mixes_namespaces)
             fail_msg("%s", cases[i].name);
     }
 }

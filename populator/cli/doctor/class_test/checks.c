@@ -77,7 +77,7 @@ static int check_volume_isolation(struct class_test *p, struct dc_err *err)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the volumes of this class are provisioned statically, and the test "
                        "would use them up");
-    if (dc_class_mixes_namespaces(p->class))
+    if (dc_class_mixes_namespaces(p->class, dc_class_traits(p->class, p->csi_drivers).tenancy))
         return dc_fail(err, DC_CORRUPT, 0, "its parameters give several volumes one directory");
     if (dc_class_shares_storage(p->class, place, sizeof place))
         return limit_to_one_volume(p, err);
@@ -113,7 +113,8 @@ static int require_block_mode(const struct class_test *p, struct dc_err *err)
 
 static int check_zeros(struct class_test *p, struct dc_err *err)
 {
-    const enum dc_new_space space = dc_class_traits(p->class, p->csi_drivers).new_space;
+    const struct dc_storage_traits traits = dc_class_traits(p->class, p->csi_drivers);
+    const enum dc_new_space space = traits.new_space;
     const bool is_assumed = space == DC_SPACE_ZEROS;
 
     if (test_plain_pvc(p, "old", true, "write-disk", err) != 0) {
@@ -122,8 +123,7 @@ static int check_zeros(struct class_test *p, struct dc_err *err)
             dc_err_clear(err);
         return p->lacks_block ? require_block_mode(p, err) : -1;
     }
-    if (space == DC_SPACE_ERASED &&
-        !dc_json_annotation(p->class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
+    if (space == DC_SPACE_ERASED && traits.zero_beyond_image == DC_TRAIT_UNKNOWN)
         class_test_advise(p, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "false",
                           "saves time, and new disks of this driver contain nobody's data");
     if (class_test_delete_pvc(p, "old", err) == 0 &&
@@ -213,8 +213,8 @@ static int check_upload(struct class_test *p, struct dc_err *err)
 }
 
 /*
- * Create a copy of the StorageClass that selects direct or worker mode. The mode is set per
- * StorageClass, so that only administrators can choose it.
+ * Create a copy of the StorageClass that selects direct or worker mode. A PVC cannot choose
+ * the mode, because that is up to administrators.
  */
 static int copy_class(struct class_test *p, const char *role, const char *mode,
                       struct dc_err *err)
@@ -276,8 +276,7 @@ static int try_mode(struct class_test *p, const char *mode, bool block, struct d
         return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
                        mode);
     return pass_with(p, "a pod has read the image%s",
-                     block && dc_class_exempts_tail(p->class) ? ""
-                                                              : ", and zeros up to the end");
+                     block && class_test_is_tail_exempt(p) ? "" : ", and zeros up to the end");
 }
 
 static int require_agent(struct class_test *p, struct dc_err *err)
@@ -325,7 +324,8 @@ static int check_direct_filesystem(struct class_test *p, struct dc_err *err)
         dc_class_traits(p->class, p->csi_drivers).safe_direct_mode, result,
         result == CLASS_TEST_SAFE ? "volumes are then populated without a worker pod"
                                   : "direct mode has failed");
-    if (result == CLASS_TEST_UNSAFE || result == CLASS_TEST_UNDECIDED)
+    if ((result == CLASS_TEST_UNSAFE || result == CLASS_TEST_UNDECIDED) &&
+        dc_class_traits(p->class, p->csi_drivers).fill_mode != DC_DECLARED_WORKER)
         class_test_advise(p, DC_ANNOTATION_FILL_MODE, "worker",
                           "direct mode was not shown to work");
     return rc;
@@ -386,7 +386,7 @@ static int check_non_root(struct class_test *p, struct dc_err *err)
 
 static int compare_export(const struct class_test *p, int image, struct dc_err *err)
 {
-    return !p->lacks_block && dc_class_exempts_tail(p->class)
+    return !p->lacks_block && class_test_is_tail_exempt(p)
                ? dc_pattern_compare_start(image, p->seed, err)
                : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
 }

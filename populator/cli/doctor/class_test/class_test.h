@@ -17,7 +17,7 @@
 #include "base/num.h"
 #include "cli/common/cluster_session.h"
 #include "cli/doctor/class_test/conclusions.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 #define CLASS_TEST_NAME_SIZE 64
 #define CLASS_TEST_PREFIX    "decant-proof-"
@@ -76,6 +76,12 @@ struct class_test {
     json_t *retained;
     enum copy_exit exit;
 };
+
+/* Whether the space beyond an image on a Block volume is left as it is. */
+static inline bool class_test_is_tail_exempt(const struct class_test *p)
+{
+    return dc_class_traits(p->class, p->csi_drivers).zero_beyond_image == DC_TRAIT_NO;
+}
 
 enum copy_exit cli_test_storage_class(struct cli_session *session,
                                       const struct cli_settings *settings,

@@ -167,7 +167,8 @@ static int set_reclaim_policies(struct class_test *p, const char *role, struct d
     json_array_foreach (volumes, i, volume) {
         if (!is_test_volume(p, role, volume))
             continue;
-        const bool deletes = class_test_may_delete(volume, p->class, get_measured_storage(p));
+        const bool deletes =
+            class_test_may_delete(volume, p->class, p->csi_drivers, get_measured_storage(p));
 
         if (set_reclaim_policy(p, volume, deletes ? "Delete" : "Retain", err) != 0)
             return -1;

@@ -36,14 +36,17 @@ bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_driver
                                DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME);
 }
 
-bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured)
+bool class_test_may_delete(const json_t *volume, const json_t *class, const json_t *csi_drivers,
+                           enum dc_storage measured)
 {
+    const bool is_isolated = dc_driver_isolates_volumes(
+        dc_json_text_or_empty(class, "provisioner"), dc_find_csi_driver(class, csi_drivers));
+
     if (measured == DC_STORAGE_SHARED ||
         !dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) ||
         dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER))
         return false;
-    return measured == DC_STORAGE_PRIVATE ||
-           dc_volume_is_private(volume, class, dc_class_traits(class, NULL).isolates_volumes);
+    return measured == DC_STORAGE_PRIVATE || dc_volume_is_private(volume, class, is_isolated);
 }
 
 enum class_test_result class_test_judge_direct_mode(enum dc_err_kind block,

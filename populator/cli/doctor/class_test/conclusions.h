@@ -41,7 +41,8 @@ bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_driver
  * Whether the PV of one of the test's PVCs may be deleted, whatever its reclaim policy. If not,
  * it must be retained. `measured` is what the test has found out about the StorageClass so far.
  */
-bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured);
+bool class_test_may_delete(const json_t *volume, const json_t *class, const json_t *csi_drivers,
+                           enum dc_storage measured);
 
 /* The result of testing direct mode or duplicate PVs. */
 enum class_test_result {

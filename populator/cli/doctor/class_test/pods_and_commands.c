@@ -39,7 +39,7 @@ static json_t *make_container(const struct class_test *p, const char *task, bool
     const json_t *worker = dc_find_worker_container(dc_json_at(p->template, "template.spec"));
     const char *mounted = strcmp(task, "check-disk") == 0 ? MOUNT "/" DC_IMAGE_NAME : MOUNT;
 
-    if (block && strcmp(task, "check-disk") == 0 && dc_class_exempts_tail(p->class))
+    if (block && strcmp(task, "check-disk") == 0 && class_test_is_tail_exempt(p))
         task = "check-start";
     return json_pack("{ss sO sO* sO* s[ssso] s[{ss ss}]}", "name", CONTAINER, "image",
                      json_object_get(worker, "image"), "imagePullPolicy",
