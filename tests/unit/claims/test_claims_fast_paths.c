@@ -137,6 +137,7 @@ static const struct scene_case the_class_of_another_driver_can_only_forbid[] = {
      MAYASTOR STATIC_CLASS DUPLICATES("class", "true"), "worker harmful"},
     {"a provisioner without CSI whose name could be a driver's",
      PROVISIONED("hostPath", "paths") MODE("direct"), "worker"},
+    {"a PV without a CSI driver", "listed=true " PROVISIONED("hostPath", "paths"), "worker"},
     {"a class without CSI", "listed=true " STATIC_CLASS, "worker"},
 };
 
