@@ -110,6 +110,57 @@ static void an_agent_cannot_answer_for_another_node(void)
     require_wait_until_addresses_are_returned(SYSTEM, "decant-node");
 }
 
+/* As if both pods were in the host's network, and only the first could listen. */
+static void require_wait_while_port_is_shared(const char *ns, const char *name)
+{
+    const char *addresses[2];
+
+    for (int i = 0; i < 2; i++) {
+        const json_t *pod = get_pod(ns, sim_text("%s-%d", name, i + 1));
+
+        addresses[i] = sim_text("%s", dc_json_str(pod, "status.podIP"));
+        sim_patch_status(
+            pod, "{podIP: %s}",
+            dc_json_str(get_pod("shared", sim_text("a-%d", i + 1)), "status.podIP"));
+    }
+    begin_counting();
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_run_for(3 * SIM_MINUTE);
+    assert_int_equal(requests_with_source, 0);
+    for (int i = 0; i < 2; i++)
+        sim_patch_status(get_pod(ns, sim_text("%s-%d", name, i + 1)), "{podIP: %s}",
+                         addresses[i]);
+    await_filled(claim, URL);
+}
+
+static void a_bundle_with_the_same_port_and_secret_gets_nothing(void)
+{
+    delete_pods(SYSTEM);
+    sim_create_bundle_of(
+        (struct sim_bundle){.ns = "shared", .name = "a", .secret = DC_AGENT_SECRET});
+    sim_create_bundle_of(
+        (struct sim_bundle){.ns = "shared", .name = "b", .secret = DC_AGENT_SECRET});
+    name_bundle("a.example.org", "shared/a");
+    name_bundle(SIM_DRIVER, "shared/b");
+    require_wait_while_port_is_shared("shared", "b");
+}
+
+static void a_bundle_with_the_same_port_and_name_gets_nothing(void)
+{
+    const char *data = issue_generic_certificate();
+
+    delete_pods(SYSTEM);
+    sim_create_bundle_of(
+        (struct sim_bundle){.ns = "shared", .name = "a", .secret = DC_AGENT_SECRET});
+    sim_create_bundle_of((struct sim_bundle){.ns = "vendor", .secret = DC_AGENT_SECRET});
+    create_certificate("shared", "", data);
+    create_certificate("vendor", "", data);
+    name_bundle("a.example.org", "shared/a");
+    name_bundle(SIM_DRIVER, "vendor/plugin");
+    require_wait_while_port_is_shared("vendor", "plugin");
+}
+
 /* --- Certificates --- */
 
 static void each_bundle_has_its_own_certificate(void)
@@ -259,6 +310,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(another_bundle_on_the_same_port_gets_nothing, 4)},
     {SCENARIO(a_bundle_cannot_answer_for_decants_agents, 4)},
     {SCENARIO(an_agent_cannot_answer_for_another_node, 4)},
+    {SCENARIO(a_bundle_with_the_same_port_and_secret_gets_nothing, 4)},
+    {SCENARIO(a_bundle_with_the_same_port_and_name_gets_nothing, 4)},
     {SCENARIO(each_bundle_has_its_own_certificate, 8)},
     {SCENARIO(a_bundle_follows_a_new_ca, 4)},
     {SCENARIO(bundles_that_mount_the_shared_secret_get_it, 8)},

@@ -351,6 +351,11 @@ static int check_agent(const struct dc_agent_call *call, const struct dc_agent_e
                    ? dc_wrap(err, "the agent in pod %s", to->pod)
                    : -1;
     }
+    if (to->rival[0])
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "pods %s and %s both use the address %s; give one of their agents "
+                       "another port",
+                       to->pod, to->rival, to->target);
     if (info && strcmp(info->node, to->node) != 0)
         return dc_fail(
             err, DC_UNAVAILABLE, 0,

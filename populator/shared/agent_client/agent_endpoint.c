@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "runtime/frame/caches.h"
 #include "runtime/reader_names.h"
 
 void dc_format_agent_address(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE])
@@ -49,6 +50,43 @@ static void format_agent_name(const struct dc_runtime *rt, const json_t *pod,
         (void)snprintf(ret, DC_AGENT_NAME_SIZE, DC_GENERIC_AGENT_NAME);
 }
 
+static void add_address_key(const json_t *pod, struct dc_keys *ret)
+{
+    char target[DC_AGENT_TARGET_SIZE];
+    struct dc_agent_pod agent;
+
+    if (!dc_agent_pod_ready(pod, &agent))
+        return;
+    dc_format_agent_address(&agent, target);
+    dc_keys_add(ret, NULL, target);
+}
+
+/*
+ * Pods in the host's network can declare the same port. A certificate cannot tell them apart if
+ * it has the generic name, or is in the Secret that the bundles of a namespace share.
+ */
+static void find_rival(const struct dc_runtime *rt, const json_t *pod,
+                       struct dc_agent_endpoint *e)
+{
+    const struct dc_lookup at_address = {.index = {DC_KUBE_POD, add_address_key},
+                                         .text = e->target};
+    char bundle[DC_BUNDLE_SIZE], of_other[DC_BUNDLE_SIZE];
+    dc_autojson json_t *pods = json_array();
+    const json_t *other;
+    size_t i;
+
+    (void)dc_caches_find(rt->caches, &at_address, pods, &(uint64_t){0});
+    json_array_foreach (pods, i, other) {
+        const bool shares_secret = !dc_pod_mounts_bundle_secret(other) &&
+                                   strcmp(dc_namespace(other), dc_namespace(pod)) == 0;
+
+        if (strcmp(dc_pod_bundle(other, of_other), dc_pod_bundle(pod, bundle)) != 0 &&
+            (shares_secret || strcmp(e->peer_name, DC_GENERIC_AGENT_NAME) == 0))
+            (void)snprintf(e->rival, sizeof e->rival, "%s/%s", dc_namespace(other),
+                           dc_name(other));
+    }
+}
+
 struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_runtime *rt,
                                               const struct dc_agent_pod *pod)
 {
@@ -69,6 +107,7 @@ struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_runtime *rt,
         e.kind = dc_json_label(pod->pod, DC_LABEL_BUNDLE) ? DC_ENDPOINT_BUNDLED_AGENT
                                                           : DC_ENDPOINT_OWN_AGENT;
         format_agent_name(rt, pod->pod, e.peer_name);
+        find_rival(rt, pod->pod, &e);
     }
     return e;
 }
@@ -76,5 +115,5 @@ struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_runtime *rt,
 bool dc_is_same_endpoint(const struct dc_agent_endpoint *a, const struct dc_agent_endpoint *b)
 {
     return strcmp(a->pod_uid, b->pod_uid) == 0 && strcmp(a->target, b->target) == 0 &&
-           strcmp(a->peer_name, b->peer_name) == 0;
+           strcmp(a->peer_name, b->peer_name) == 0 && strcmp(a->rival, b->rival) == 0;
 }

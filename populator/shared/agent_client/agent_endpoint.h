@@ -26,6 +26,8 @@ struct dc_agent_endpoint {
     char node[256];
     char pod[DC_LABEL_SIZE + 256]; /* "NAMESPACE/NAME", for messages. */
     char pod_uid[DC_UID_SIZE];
+    /* Another bundle's pod that has this address and may have `peer_name` too, or "". */
+    char rival[DC_LABEL_SIZE + 256];
 };
 struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_runtime *rt,
                                               const struct dc_agent_pod *pod);

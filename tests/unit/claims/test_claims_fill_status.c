@@ -99,6 +99,7 @@ TEST(responses_and_stream_updates_can_arrive_in_any_order)
 
         print_message("%s\n", rows[i].name);
         assert_int_equal(dc_loop_new(&runtime.loop, &err), 0);
+        runtime.caches = dc_caches_new(NULL);
         dc_fill_begin(&e, FILL, 1);
         for (size_t k = 0; k < STEPS; k++) {
             if (rows[i].steps[k] == WATCH)
@@ -115,6 +116,7 @@ TEST(responses_and_stream_updates_can_arrive_in_any_order)
         dc_fill_stream_leave(&e);
         stream.done(stream.arg, &ok);
         dc_fill_forget(&e.fill);
+        dc_caches_free(runtime.caches);
         dc_loop_free(runtime.loop);
     }
 }
