@@ -3,13 +3,13 @@
 #include "web/process_metrics.h"
 
 #include <dirent.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "base/system/small_file.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
@@ -53,12 +53,16 @@ static const struct dc_metric start = {
 
 /* --- /proc/self --- */
 
-enum { PROC_FILE_MAX = 4096 }; /* stat, the longer file, has about 50 numbers. */
-
-static bool read_proc_file(const char *name, char **ret)
+static bool read_file(const char *path, char *ret, size_t size)
 {
-    return dc_small_file_read_text("/proc/self", name, PROC_FILE_MAX, ret,
-                                   &(struct dc_err){0}) == 0;
+    FILE *f = fopen(path, "re");
+
+    if (!f)
+        return false;
+    size_t n = fread(ret, 1, size - 1, f);
+    (void)fclose(f); /* Errors do not matter for a read-only file. */
+    ret[n] = '\0';
+    return n > 0;
 }
 
 /* Skips `n` space-separated fields and parses the next as a number. */
@@ -78,9 +82,9 @@ static bool parse_nth_field(const char *s, unsigned n, uint64_t *ret)
 static void update_memory(const struct dc_process_metrics *p)
 {
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), size, resident;
-    dc_autofree char *text = NULL;
+    char text[256];
 
-    if (!read_proc_file("statm", &text) || !parse_nth_field(text, 0, &size) ||
+    if (!read_file("/proc/self/statm", text, sizeof text) || !parse_nth_field(text, 0, &size) ||
         !parse_nth_field(text, 1, &resident))
         return;
     dc_series_set(dc_series_of(p->virtual_memory), size * page);
@@ -110,9 +114,9 @@ static void update_fds(const struct dc_process_metrics *p)
  */
 static bool read_stat(uint64_t *ret_threads, uint64_t *ret_start)
 {
-    dc_autofree char *text = NULL;
+    char text[1024];
 
-    if (!read_proc_file("stat", &text))
+    if (!read_file("/proc/self/stat", text, sizeof text))
         return false;
     const char *rest = strrchr(text, ')');
     return rest && parse_nth_field(rest + 1, 20 - 3, ret_threads) &&
