@@ -81,8 +81,7 @@ void plan_explain_unfit_agent(const struct dc_observed *o, struct dc_action *a)
             "a worker pod populates the volume");
     else if (was_refused && a->report.error && !o->worker.has_template)
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "WorkerTemplateMissing",
-                    "%.300s; apply deploy/worker (Helm: set "
-                    "worker.enabled=true)",
+                    "%.300s; apply deploy/worker (Helm: set worker.enabled=true)",
                     has_agent_refused_fill(o) ? o->fill.message : o->probe.message);
 }
 

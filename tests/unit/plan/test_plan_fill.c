@@ -22,7 +22,9 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
                                          .at_ms = AT_MS};
 }
 
-#define NO_SANDBOX(what) o->what.cause.problem = DC_PROBLEM_NEEDS_WORKER
+#define NO_SANDBOX(what)                             \
+    o->what.cause.problem = DC_PROBLEM_NEEDS_WORKER, \
+    o->what.message = "this agent has no sandbox"
 
 static void refuse_probe(struct dc_observed *o)
 {

@@ -88,7 +88,7 @@ TEST(each_certificate_problem_is_explained)
     other.cn = "somebody";
     unnamed.dns = NULL;
     unnamed.cn = "x";
-    strange.cn = strange.dns = "\xc3\xa4\n";
+    strange.cn = strange.dns = "\xc3\xa4\x1b";
     const struct {
         const struct cert *server, *client;
         const struct authority *client_signer, *const *client_trusts;
