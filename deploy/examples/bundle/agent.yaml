@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# Patches that add Decant's agent to a driver's CSIDriver object and node plugin.
+# Patches that add Decant's agent to a driver's CSIDriver object and node plugin, for manifests that use neither
+# the chart decant-agent nor the component deploy/agent. Replace `vendor` with your own names.
+#
+# The plugin must outlive the agent. Make it a native sidecar, as in driver.yaml, or give its container
+# `lifecycle: {preStop: {sleep: {seconds: 25}}}`.
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
@@ -18,9 +22,12 @@ spec:
   template:
     metadata:
       labels: {populator.cdi.kubevirt.io/bundle-name: vendor}
-      # The port of --listen. With hostNetwork, a containerPort could keep the pod off a node.
-      annotations: {populator.cdi.kubevirt.io/agent-port: "19443"}
+      # The ports of --listen and --http. With hostNetwork, a containerPort could keep the pod off a node.
+      annotations:
+        populator.cdi.kubevirt.io/agent-port: "19443"
+        populator.cdi.kubevirt.io/metrics-port: "19444"
     spec:
+      terminationGracePeriodSeconds: 60
       containers:
         # The agent has no probes, so that only the driver determines whether the pod is ready.
         - name: decant-node
@@ -32,19 +39,22 @@ spec:
             - --node-address=$(HOST_IP)
             - --listen=0.0.0.0:19443
             - --tls-dir=/etc/decant/tls
+            - --kubelet-dir=/var/lib/kubelet
+            - --http=[::]:19444
           env:
             - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources:
             requests: {cpu: 50m, memory: 96Mi}
             limits: {memory: 1Gi}
-          securityContext: {privileged: true, readOnlyRootFilesystem: true}
+          securityContext: {privileged: true, readOnlyRootFilesystem: true, runAsUser: 0, runAsNonRoot: false}
           volumeMounts:
             - {name: decant-tls, mountPath: /etc/decant/tls, readOnly: true}
             - {name: decant-kubelet, mountPath: /var/lib/kubelet, mountPropagation: HostToContainer}
             - {name: decant-state, mountPath: /var/lib/decant}
       volumes:
         # Decant's controller creates the Secret. It is optional so that the driver can start first.
+        # If the namespace has other bundles, use decant-node-tls-vendor, which they do not share.
         - name: decant-tls
           secret: {secretName: decant-node-tls, defaultMode: 0400, optional: true}
         - name: decant-kubelet

@@ -11,8 +11,12 @@ apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
   name: csi.vendor.example
-  # Declare this only if your driver passes the duplicate-pv check of `decant doctor --storage-class`.
-  annotations: {populator.cdi.kubevirt.io/safe-duplicate-pvs: "true"}
+  annotations:
+    # Declare this only if your driver passes the duplicate-pv check of `decant doctor --storage-class`.
+    populator.cdi.kubevirt.io/safe-duplicate-pvs: "true"
+    # Remove this if two of your volumes can share a directory. It lets Decant delete the volume of
+    # a failed attempt in a StorageClass with reclaimPolicy: Retain.
+    populator.cdi.kubevirt.io/private-storage: "true"
 spec: {attachRequired: false, podInfoOnMount: true}
 ---
 apiVersion: storage.k8s.io/v1
@@ -65,8 +69,10 @@ spec:
               - matchExpressions:
                   - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
                   - {key: type, operator: NotIn, values: [virtual-kubelet]}
-      containers:
+      initContainers:
+        # A native sidecar, which the kubelet stops last. The agent needs it to unmount its volumes.
         - name: plugin
+          restartPolicy: Always
           image: registry.decant.dev/decant-csi:0.7.0
           command: [decant-csi]
           args:
@@ -82,6 +88,7 @@ spec:
             - {name: kubelet, mountPath: /var/lib/kubelet, mountPropagation: Bidirectional}
             - {name: data, mountPath: /data}
             - {name: dev, mountPath: /dev}
+      containers:
         - name: csi-provisioner
           image: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
           args: [--csi-address=/csi/csi.sock, --node-deployment, --strict-topology]

@@ -4,5 +4,19 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - driver.yaml
-patches:
-  - path: agent.yaml
+# Remove this and the generator to switch the agent off. If your plugin is not a native sidecar, use
+# ../../agent/pre-stop.
+components:
+  - ../../agent
+configMapGenerator:
+  - name: decant-agent
+    literals:
+      - driver=csi.vendor.example
+      # The namespace of the DaemonSet.
+      - namespace=vendor-system
+      # The bundle's name. Use only lower-case letters, digits and dashes, because it is part of a Secret's name.
+      - bundle=vendor
+      # With hostNetwork, both ports must be free on the nodes, so choose your own.
+      - port=19443
+      - metricsPort=19444
+      - kubeletDir=/var/lib/kubelet

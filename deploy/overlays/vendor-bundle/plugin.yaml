@@ -32,8 +32,10 @@ spec:
         - operator: Exists
       terminationGracePeriodSeconds: 60
       containers:
-        # Your plugin.
+        # Your plugin. It must outlive the agent, which needs up to 20 seconds to unmount its volumes through it.
+        # If you can, make it a native sidecar instead, as deploy/examples/bundle/driver.yaml does.
         - name: vendor-plugin
+          lifecycle: {preStop: {sleep: {seconds: 25}}}
           image: registry.vendor.example/node-plugin:1.0.0
           args: [--endpoint=unix:///var/lib/kubelet/plugins/csi.vendor.example/csi.sock]
           securityContext: {privileged: true}
