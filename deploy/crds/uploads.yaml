@@ -5,6 +5,9 @@ kind: CustomResourceDefinition
 metadata:
   name: uploads.populator.cdi.kubevirt.io
   labels: {app.kubernetes.io/part-of: decant}
+  annotations:
+    populator.cdi.kubevirt.io/version: 0.7.0
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: populator.cdi.kubevirt.io
   names:
@@ -179,6 +182,10 @@ spec:
                   description: >-
                     Address of the agent, used by decant-gateway. Empty if a worker pod receives the
                     data.
+                agentName:
+                  type: string
+                  maxLength: 159
+                  description: Name in the certificate of that agent.
                 conditions:
                   type: array
                   maxItems: 16

@@ -101,7 +101,7 @@ static void record_missing_secret(struct dc_action_run *run,
     s->of_credentials = !need;
     s->tries++;
     s->at_ms = run->view->now_ms;
-    (void)dc_text_set(&s->problem, err->msg);
+    dc_text_set(&s->problem, err->msg);
 }
 
 static void store_secrets(struct dc_action_run *run, const struct dc_credential_ref *needs,
@@ -191,7 +191,7 @@ static void handle_second_agent_end(struct dc_entry *e, const struct dc_err *err
     }
     f->second_agent_failures++;
     f->second_agent_failed_ms = now_ms;
-    (void)dc_text_set(&f->second_agent_error, err->msg);
+    dc_text_set(&f->second_agent_error, err->msg);
 }
 
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer)
@@ -287,9 +287,8 @@ static int describe_source(const struct dc_action_run *run,
     return dc_source_message_check(ret, err);
 }
 
-static int describe_volume(const struct dc_action_run *run, const json_t *volume,
-                           const struct dc_agent_pod *callee, struct dc_volume_message *ret,
-                           struct dc_err *err)
+static void describe_volume(const struct dc_action_run *run, const json_t *volume,
+                            const struct dc_agent_pod *callee, struct dc_volume_message *ret)
 {
     const struct dc_credentials *secrets = &run->entry->secrets.values;
     bool copied = volume == run->s->copied;
@@ -309,7 +308,7 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
         objects.stage = copied ? secrets->copied_stage : secrets->stage;
         objects.publish = copied ? secrets->copied_publish : secrets->publish;
     }
-    return dc_volume_message(&objects, ret, err);
+    dc_volume_message(&objects, ret);
 }
 
 /* --- Probe --- */
@@ -344,7 +343,7 @@ void dc_run_probe(struct dc_action_run *run)
     const bool uses_pod = !run->action->node[0];
     if (!dc_probes_acquire_slot(probes, e) || (uses_pod && !dc_acquire_probe_pod(run, &pod)))
         return;
-    (void)dc_text_set(&e->probe.node, uses_pod ? pod.node : run->action->node);
+    dc_text_set(&e->probe.node, uses_pod ? pod.node : run->action->node);
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
     if ((!uses_pod && find_agent_to_call(run, &pod, &err) != 0) ||
@@ -432,15 +431,14 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
         dc_check_may_write(s->volume, run->action->permit, err) != 0)
         return -1;
     if (find_agent_to_call(run, &pod, err) != 0 ||
-        (!run->action->without_volume &&
-         describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
         describe_source(run, &directories, &source, err) != 0)
         return -1;
+    if (!run->action->without_volume)
+        describe_volume(run, s->volume, &pod, &volume);
     if (remote) {
         dc_source_message_remote(remote, &source);
     } else if (s->copied) {
-        if (describe_volume(run, s->copied, &pod, &copied, err) != 0)
-            return -1;
+        describe_volume(run, s->copied, &pod, &copied);
         dc_source_message_copy(&copied.volume, &source);
     } else if (dc_source_is_upload(s)) {
         (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns,
@@ -487,8 +485,7 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     if (is_for_worker(run))
         req.checkpoint = get_checkpoint(run);
 
-    if (!dc_fill_stream_join(run->claims, run->entry, &pod))
-        return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
+    dc_fill_stream_join(run->claims, run->entry, &pod);
     /* Reset the status sequence number, because this may be a different agent. */
     run->entry->fill.change = 0;
     run->entry->fill.starting = true;
@@ -533,9 +530,9 @@ static int start_second_agent(struct dc_action_run *run, struct dc_err *err)
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_agent_pod pod;
 
-    if (find_second_agent(run, &pod, err) != 0 ||
-        describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
+    if (find_second_agent(run, &pod, err) != 0)
         return -1;
+    describe_volume(run, run->s->copied, &pod, &copied);
     to.mode = get_volume_mode(run->s->volume);
     volume.volume = &copied.volume;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
@@ -557,15 +554,14 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
     Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
     DC_AUTO(free_certificate_at)
     struct dc_copy_certificate *certificate = dc_steal(run->entry->last.certificate);
-    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
     struct dc_agent_pod pod;
 
     if (find_second_agent(run, &pod, err) != 0)
         return -1;
-    dc_format_agent_address(&pod, target);
-    if (pod.temporary_pvc_uid)
-        remote.name = cast_away_const(dc_worker_name(pod.temporary_pvc_uid, name));
-    remote.endpoint = target;
+    struct dc_agent_endpoint from = dc_agents_get_endpoint(run->claims->agents, &pod);
+
+    remote.name = from.peer_name;
+    remote.endpoint = from.target;
     if (certificate) {
         remote.ca = certificate->ca;
         remote.certificate = certificate->pair.crt;
@@ -687,8 +683,8 @@ void dc_run_cancel_fill(struct dc_action_run *run)
 
     dc_fill_begin(e, run->s->observed.temporary_pvc.uid, run->action->generation);
     if (run->action->kind == DC_ACT_END_SECOND_AGENT) {
-        (void)dc_text_set(&e->last.second_agent_node, run->s->observed.second_agent.node);
-        (void)dc_text_set(&e->last.release_bundle, run->s->bundle);
+        dc_text_set(&e->last.second_agent_node, run->s->observed.second_agent.node);
+        dc_text_set(&e->last.release_bundle, run->s->bundle);
     }
     if (find_agent_to_call(run, &pod, &err) == 0)
         dc_call_cancel_job((struct dc_job_call){run->claims->agents, &pod, run->out},
@@ -701,10 +697,10 @@ void dc_release_fill_later(struct dc_action_run *run)
 {
     const struct dc_obs_temporary_pvc *temporary_pvc = &run->s->observed.temporary_pvc;
 
-    (void)dc_text_set(&run->entry->last.release_bundle, run->s->bundle);
+    dc_text_set(&run->entry->last.release_bundle, run->s->bundle);
     if (!dc_writer_is_pod(temporary_pvc->route.writer) &&
         (temporary_pvc->volume_name[0] || temporary_pvc->awaits_volume_name))
-        (void)dc_text_set(&run->entry->last.release_node, temporary_pvc->node);
+        dc_text_set(&run->entry->last.release_node, temporary_pvc->node);
 }
 
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e)

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
 #include "shared/agent_client/error_json.h"
@@ -68,8 +69,8 @@ static void store_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fi
         dc_fill_error_read(error, &err);
     f->cause = dc_get_error_details(&err);
     (void)snprintf(f->reason, sizeof f->reason, "%s", reason);
-    (void)dc_text_set(&f->message, message);
-    (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
+    dc_text_set(&f->message, message);
+    dc_text_set(&f->refused_by, error ? error->refused_by : "");
     f->retryable = error && error->retryable;
     f->volume_missing = error && error->volume_missing;
     f->at_ms = dc_clock_ms();
@@ -95,21 +96,18 @@ static void store_upload_state(struct dc_fill_findings *f,
     f->use = parse_volume_use(u);
     f->upload_ready = u != NULL;
     f->upload_empty = u && u->offset == 0;
-    (void)dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
+    dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
 }
 
 static void store_success(struct dc_claims *c, struct dc_entry *e,
                           const Decant__V1alpha1__FillStatus *status)
 {
-    static const struct dc_err again = {.kind = DC_UNAVAILABLE, .msg = "out of memory"};
     struct dc_fill_findings *f = &e->fill;
 
-    if (!dc_text_set(&f->digest, status->digest) || !dc_text_set(&f->labels, status->labels) ||
-        !dc_text_set(&f->content_sum, status->content_sum) ||
-        !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
-        dc_fill_record_error(e, &again); /* This makes the plan ask the agent again. */
-        return;
-    }
+    dc_text_set(&f->digest, status->digest);
+    dc_text_set(&f->labels, status->labels);
+    dc_text_set(&f->content_sum, status->content_sum);
+    dc_text_set(&f->message, status->content ? status->content->left_out : "");
     if (f->state != DC_FILL_SUCCEEDED)
         dc_claims_metrics_fill(c->metrics, "OK");
     (void)snprintf(f->format, sizeof f->format, "%s", status->format);
@@ -140,7 +138,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->pulled_bytes = status->pulled_bytes;
     f->verified_bytes = status->verified_bytes;
     store_upload_state(f, status->upload);
-    (void)dc_text_set(&f->download_waits, status->download_waits);
+    dc_text_set(&f->download_waits, status->download_waits);
     f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */
     dc_fill_store_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
@@ -175,7 +173,7 @@ void dc_fill_record_error(struct dc_entry *e, const struct dc_err *err)
 
     f->at_ms = dc_clock_ms();
     reset_rate(f);
-    (void)dc_text_set(&f->message, err->msg);
+    dc_text_set(&f->message, err->msg);
     if (is_connection_error(err->kind)) {
         f->state = DC_FILL_UNKNOWN;
         f->contact_failures++;
@@ -202,8 +200,8 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
     f->at_ms = dc_clock_ms();
     reset_rate(f);
     (void)snprintf(f->reason, sizeof f->reason, "AgentRestarted");
-    (void)dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
-                                   "which resumes where it stopped");
+    dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
+                             "which resumes where it stopped");
     dc_wake_claim(c, e->uid);
 }
 
@@ -214,8 +212,7 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
 
 struct dc_fill_stream {
     struct dc_claims *claims;
-    char address[64], worker[DC_UID_SIZE]; /* `worker` is "" for a node agent. */
-    int port;
+    struct dc_agent_endpoint endpoint;
     struct dc_agent_call *call; /* The running call, or NULL. */
     struct dc_loop_timer timer; /* Closes an idle stream. */
     struct dc_entry *first;     /* The list of subscribed entries. */
@@ -225,13 +222,6 @@ struct dc_fill_stream {
 static struct dc_loop *get_loop(const struct dc_fill_stream *s)
 {
     return dc_work_runtime(s->claims->work)->loop;
-}
-
-static struct dc_agent_pod get_stream_pod(const struct dc_fill_stream *s)
-{
-    return (struct dc_agent_pod){.address = s->address,
-                                 .port = s->port,
-                                 .temporary_pvc_uid = s->worker[0] ? s->worker : NULL};
 }
 
 static void stream_free(struct dc_fill_stream *s)
@@ -361,13 +351,12 @@ static void open_stream(struct dc_fill_stream *s)
     Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
     const struct dc_agent_events events = {
         .message = on_update, .done = on_done, .arg = s, .stream = true};
-    const struct dc_agent_pod pod = get_stream_pod(s);
     struct dc_err err = {0};
 
     for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
         e->fill.is_unreported = true;
-    if (dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0, &events, &s->call,
-                       &err) == 0)
+    if (dc_agents_call(s->claims->agents, &s->endpoint, "WatchFills", &all.base, 0, &events,
+                       &s->call, &err) == 0)
         return;
     err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
     fail_all_subscribers(s, &err);
@@ -381,24 +370,14 @@ static void close_idle_stream(struct dc_loop_timer *t)
 
 /* --- For the reconciler --- */
 
-static bool is_stream_of_pod(const struct dc_fill_stream *s, const struct dc_agent_pod *pod)
+static struct dc_fill_stream *stream_new(struct dc_claims *c,
+                                         const struct dc_agent_endpoint *to)
 {
-    return s->port == pod->port && strcmp(s->address, pod->address) == 0 &&
-           strcmp(s->worker, pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "") == 0;
-}
+    struct dc_fill_stream *s = dc_xcalloc(1, sizeof *s);
 
-static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_agent_pod *pod)
-{
-    struct dc_fill_stream *s = calloc(1, sizeof *s);
-
-    if (!s)
-        return NULL;
     s->claims = c;
-    s->port = pod->port;
+    s->endpoint = *to;
     s->timer.fire = close_idle_stream;
-    (void)snprintf(s->address, sizeof s->address, "%s", pod->address);
-    (void)snprintf(s->worker, sizeof s->worker, "%s",
-                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
     s->next = c->fill_streams;
     c->fill_streams = s;
     return s;
@@ -417,24 +396,22 @@ static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
     s->first = e;
 }
 
-bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
+void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod)
 {
+    const struct dc_agent_endpoint to = dc_agent_endpoint_of(dc_work_runtime(c->work), pod);
     struct dc_fill_stream *s = c->fill_streams;
 
-    while (s && !is_stream_of_pod(s, pod))
+    while (s && !dc_is_same_endpoint(&s->endpoint, &to))
         s = s->next;
     if (s && e->fill.stream == s)
-        return true;
+        return;
     if (!s)
-        s = stream_new(c, pod);
-    if (!s)
-        return false;
+        s = stream_new(c, &to);
     dc_fill_stream_leave(e);
     if (!s->first) /* Cancel the idle timeout. */
         dc_loop_timer_disarm(get_loop(s), &s->timer);
     add_entry(s, e);
-    return true;
 }
 
 void dc_fill_stream_open(struct dc_entry *e)

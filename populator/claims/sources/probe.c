@@ -14,6 +14,7 @@
 #include "base/volume/claim_size.h"
 #include "registry/reference.h"
 #include "rpc/fill_error.h"
+#include "runtime/condition.h"
 #include "shared/agent_client/error_json.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"
@@ -138,7 +139,7 @@ static void record_probe_failure(struct dc_probe_findings *p, const char *reason
     if (retryable)
         p->cause.remedy = DC_REMEDY_RETRY;
     (void)snprintf(p->reason, sizeof p->reason, "%s", reason);
-    (void)dc_text_set(&p->message, err->msg);
+    dc_text_set(&p->message, err->msg);
 }
 
 /*
@@ -187,7 +188,7 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
 {
     json_t *labels = r->n_labels > 0 ? json_object() : NULL;
 
-    for (size_t i = 0; labels && i < r->n_labels; i++)
+    for (size_t i = 0; i < r->n_labels; i++)
         add_label(labels, r->labels[i], strlen(r->labels[i]));
     return labels;
 }
@@ -195,24 +196,17 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
 static void store_source_details(struct dc_probe_findings *p,
                                  const Decant__V1alpha1__ProbeSourceResponse *r)
 {
-    struct dc_err err = {0};
-
     dc_probe_forget(p);
-    if (!dc_text_set(&p->validator, r->validator)) {
-        /* Without the validator, a change of the source would go unnoticed. */
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "out of memory");
-        record_probe_failure(p, dc_err_reason(err.kind), &err, true);
-        return;
-    }
+    dc_text_set(&p->validator, r->validator);
     p->labels = read_labels(r);
     p->state = DC_PROBE_OK;
     p->virtual_bytes = r->virtual_bytes;
     p->files = r->files;
     p->room_bytes = r->room_bytes;
     p->directories = r->folders;
-    /* The version is valid only together with the digest and the variant. */
-    if (dc_text_set(&p->digest, r->digest) && dc_text_set(&p->variant, r->variant))
-        (void)dc_text_set(&p->version, r->version);
+    dc_text_set(&p->digest, r->digest);
+    dc_text_set(&p->variant, r->variant);
+    dc_text_set(&p->version, r->version);
 }
 
 void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
@@ -244,10 +238,7 @@ void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_an
     struct dc_err err = {0};
 
     json_decref(dc_steal(p->backup));
-    if (!r && answer->err.kind == DC_UNSUPPORTED)
-        (void)dc_fail(&err, DC_UNAVAILABLE, 0,
-                      "finish the upgrade of the decant-node DaemonSet");
-    else if (!r)
+    if (!r)
         err = answer->err;
     else if (r->obstacle[0])
         (void)dc_fail(&err, DC_PRECONDITION, 0, "%s", r->obstacle);
@@ -273,9 +264,7 @@ static bool has_final_probe_result(const json_t *import)
 {
     const json_t *probed = get_condition(import);
 
-    return probed &&
-           dc_json_int(probed, "observedGeneration") ==
-               dc_json_int(import, "metadata.generation") &&
+    return probed && dc_describes_generation(probed, import) &&
            (dc_json_text_is(probed, "status", "True") ||
             !dc_failure_is_temporary(dc_json_text_or_empty(probed, "reason"), false));
 }
@@ -425,8 +414,7 @@ static json_t *make_source_status(const struct dc_probe_findings *probe)
 json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now)
 {
-    bool fresh = dc_json_int(get_condition(import), "observedGeneration") ==
-                 dc_json_int(import, "metadata.generation");
+    bool fresh = dc_describes_generation(get_condition(import), import);
     bool keeps =
         probe->state != DC_PROBE_OK && probe->retryable && fresh && get_condition(import);
     dc_autojson json_t *status =
@@ -438,8 +426,8 @@ json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findin
     (void)json_object_del(status, "error");
     /* The cache controller owns this field. */
     json_t *cache = dc_json_at(import, "status.cache");
-    if (cache && json_object_set(status, "cache", cache) != 0)
-        return NULL;
+    if (cache)
+        json_object_set(status, "cache", cache);
     if (probe->cause.remedy != DC_REMEDY_NONE &&
         !dc_json_put(status, "error",
                      dc_error_make(probe->reason,

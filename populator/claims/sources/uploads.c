@@ -12,6 +12,7 @@
 #include "base/crypto/hash.h"
 #include "base/crypto/signed_token.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/secret_text.h"
 #include "decant/log.h"
 #include "observe/workers_and_agents.h"
@@ -42,6 +43,7 @@ struct dc_upload_target {
     char node[256];    /* "" if no node has been chosen yet. */
     /* The agent's address. "" for a worker pod, or if it is unknown. */
     char agent[DC_AGENT_TARGET_SIZE];
+    char agent_name[DC_AGENT_NAME_SIZE]; /* In the certificate of that agent. */
 };
 
 /* The in-memory state of one Upload. */
@@ -76,8 +78,8 @@ static void set_condition(struct upload_state *u, bool ready, const char *reason
                           const char *message)
 {
     u->ready = ready;
-    (void)dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
-    (void)dc_text_set(&u->message, message);
+    dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
+    dc_text_set(&u->message, message);
 }
 
 /* Updates the target. The address of an agent that is temporarily not ready is kept. */
@@ -85,7 +87,8 @@ static void set_target(struct upload_state *u, const struct dc_upload_target *p)
 {
     bool there = strcmp(p->node, u->target.node) == 0 && p->pod == u->target.pod;
 
-    if (there && (!p->agent[0] || strcmp(p->agent, u->target.agent) == 0))
+    if (there && (!p->agent[0] || (strcmp(p->agent, u->target.agent) == 0 &&
+                                   strcmp(p->agent_name, u->target.agent_name) == 0)))
         return;
     u->target = *p;
     u->moves++;
@@ -153,8 +156,8 @@ static bool accepts_upload(const struct dc_fill_findings *f, const struct dc_obs
                                              : runs || f->state == DC_FILL_FAILED);
 }
 
-static void find_target(struct dc_view *view, const struct dc_observation *s,
-                        struct dc_upload_target *ret)
+static void find_target(const struct dc_claims *c, struct dc_view *view,
+                        const struct dc_observation *s, struct dc_upload_target *ret)
 {
     const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
     const struct dc_obs_second_agent *l = &s->observed.second_agent;
@@ -169,8 +172,12 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
                                      .awaits_worker_pod = passing};
     (void)snprintf(ret->node, sizeof ret->node, "%s",
                    passing ? l->node : dc_get_writer_node(&s->observed));
-    if (ret->node[0] && !ret->pod && dc_find_agent_on_node(view, s->bundle, ret->node, &pod))
-        dc_format_agent_address(&pod, ret->agent);
+    if (!ret->node[0] || ret->pod || !dc_find_agent_on_node(view, s->bundle, ret->node, &pod))
+        return;
+    const struct dc_agent_endpoint agent = dc_agents_get_endpoint(c->agents, &pod);
+
+    memcpy(ret->agent, agent.target, sizeof ret->agent);
+    memcpy(ret->agent_name, agent.peer_name, sizeof ret->agent_name);
 }
 
 void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
@@ -188,8 +195,6 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         o->source.refusal[0])
         return;
     struct upload_state *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
-    if (!u)
-        return;
     (void)snprintf(e->upload_uid, sizeof e->upload_uid, "%s", dc_uid(s->source));
     u->ending = false;
     if (o->claim.deleting) {
@@ -203,7 +208,7 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         u->due_ms = view->now_ms + FIRST_MS;
     u->claim_is_deleted = false;
     u->failed = report->phase == DC_PHASE_Failed;
-    find_target(view, s, &target);
+    find_target(c, view, s, &target);
     set_target(u, &target);
     if (ready)
         (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->temporary_pvc.uid);
@@ -271,16 +276,17 @@ static int make_token(const struct dc_view *view, const json_t *upload,
     /* Without a node in the token, the gateway uses the Upload's status. */
     bool passing = u->target.awaits_worker_pod;
     dc_autojson json_t *claims =
-        json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
+        json_pack("{ss so ss ss* ss* ss* sI sI}", "use", "upload", "upload",
                   json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
                   u->fill_id, "node", passing ? NULL : u->target.node, "agent",
-                  passing || !u->target.agent[0] ? NULL : u->target.agent, "expires",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent, "agentName",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent_name, "expires",
                   (json_int_t)expires, "capacity", (json_int_t)u->target.capacity);
     dc_autofree char *text = claims ? dc_json_text(claims) : NULL;
     const char *crt, *key;
 
     if (!text)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+        return dc_fail(err, DC_INTERNAL, 0, "a name for the upload token is not valid UTF-8");
     if (view->config->tls_dir)
         return dc_signed_token_create_from_dir(view->config->tls_dir, text, ret, err);
     if (!dc_certs_get_identity(dc_work_runtime(c->work)->certs, &crt, &key))
@@ -347,10 +353,10 @@ static void write_secret(struct dc_view *view, const json_t *upload, struct uplo
 static void report_refusal(const struct dc_view *view, const json_t *upload,
                            const struct dc_err *why, struct dc_outcome *out)
 {
-    dc_autofree char *message = dc_asprintf("retrying automatically: %s", why->msg);
+    dc_autofree char *message = dc_xasprintf("retrying automatically: %s", why->msg);
 
-    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", dc_text(message));
-    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", dc_text(message));
+    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", message);
+    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", message);
 }
 
 static void handle_secret_response(const struct dc_view *view, const json_t *upload,
@@ -384,10 +390,11 @@ static void write_status(const struct dc_view *view, const json_t *upload,
 {
     char name[NAME_SIZE];
 
-    dc_set_status(out, json_pack("{so* ss* ss ss sI}", "url",
+    dc_set_status(out, json_pack("{so* ss* ss ss ss* sI}", "url",
                                  u->ready ? make_url(view, upload) : NULL, "tokenSecret",
                                  u->ready ? get_secret_name(upload, name) : NULL, "node",
-                                 u->target.node, "agent", u->target.agent, "capacity",
+                                 u->target.node, "agent", u->target.agent, "agentName",
+                                 u->target.agent[0] ? u->target.agent_name : NULL, "capacity",
                                  (json_int_t)u->target.capacity));
     out->is_failing = u->failed;
     dc_set_condition(out, view, upload, "Ready", u->ready, u->reason, dc_text(u->message));
@@ -434,10 +441,8 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
         return;
     if (u->claim_is_deleted && !u->has_turn && view->now_ms >= u->due_ms)
         schedule_deletion_report(view->context, u, view->now_ms);
-    if (view->now_ms < u->due_ms) {
-        dc_wake_in(out, u->due_ms - view->now_ms);
+    if (dc_wait_until(out, view, u->due_ms))
         return;
-    }
     u->due_ms = 0;
     if (is_token_due(view, u)) {
         write_secret(view, upload, u, out);

@@ -15,6 +15,7 @@
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/reader_names.h"
+#include "runtime/storage/bundle.h"
 
 /*
  * Budget for one pod's PVC names: 256 of up to 64 characters, which is more disks than a node
@@ -27,7 +28,7 @@
 
 struct pod_parser {
     struct dc_json_span metadata, spec, status;
-    bool failed; /* A value was invalid JSON, or memory ran out. */
+    bool failed; /* A value was missing or invalid. */
 };
 
 static void put_value(struct pod_parser *r, json_t *to, const char *key, json_t *value)
@@ -92,7 +93,6 @@ static json_t *read_volumes(struct pod_parser *r)
                                           json_pack("{so sb}", "claim", claim, "readOnly",
                                                     dc_span_is_true(read_only))) != 0;
     }
-    r->failed |= !volumes;
     return cost <= NAMES_MAX ? dc_steal(volumes) : NULL;
 }
 
@@ -146,8 +146,9 @@ static void put_claims(struct pod_parser *r, json_t *spec, json_t *volumes)
     json_object_foreach (volumes, name, volume) {
         json_t *claim = json_object_get(volume, "claim");
 
-        r->failed |= json_array_append(claims, claim) != 0 ||
-                     (!is_read_only(volume) && json_array_append(written, claim) != 0);
+        json_array_append(claims, claim);
+        if (!is_read_only(volume))
+            json_array_append(written, claim);
     }
     put_value(r, spec, "claims", claims);
     put_value(r, spec, "written", written);
@@ -215,16 +216,33 @@ static void add_server_fields(struct pod_parser *r, json_t *pod)
         json_t *container = json_object();
 
         copy_member(r, container, each, "ports");
-        r->failed |= !dc_json_append(json_object_get(pod, "spec"), "containers", container);
+        dc_json_append(json_object_get(pod, "spec"), "containers", container);
     }
+}
+
+static bool mounts_bundle_secret(struct dc_json_span volumes)
+{
+    static const char prefix[] = "\"" DC_BUNDLE_SECRET_PREFIX;
+
+    for (struct dc_json_span volume = {0}; dc_span_next(volumes, &volume);) {
+        const struct dc_json_span name =
+            dc_span_member(dc_span_member(volume, "secret"), "secretName");
+
+        if (name.len > strlen(prefix) && memcmp(name.at, prefix, strlen(prefix)) == 0)
+            return true;
+    }
+    return false;
 }
 
 static void add_bundled_agent(struct pod_parser *r, json_t *pod)
 {
     const struct dc_json_span annotations = dc_span_member(r->metadata, "annotations");
+    const struct dc_json_span volumes = dc_span_member(r->spec, "volumes");
 
     add_agent(r, pod);
     copy_label_or_annotation(r, pod, "labels", DC_LABEL_BUNDLE);
+    if (mounts_bundle_secret(volumes))
+        (void)dc_json_put(json_object_get(pod, "spec"), "mountsBundleSecret", json_true());
     if (dc_span_member(annotations, DC_ANNOTATION_AGENT_PORT).len < sizeof "\"65535\"")
         copy_label_or_annotation(r, pod, "annotations", DC_ANNOTATION_AGENT_PORT);
 }
@@ -322,7 +340,8 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     if (is_worker(labels)) {
         if (dc_kube_parse(text.at, text.len, &pod, err) != 0)
             return -1;
-        r.failed |= !r.spec.at && !dc_json_put(pod, "spec", json_object());
+        if (!r.spec.at)
+            put_value(&r, pod, "spec", json_object());
     } else if (is_ours || is_bundled || is_reader || !volumes ||
                json_object_size(volumes) > 0) {
         r.status = dc_span_member(text, "status");
@@ -337,7 +356,7 @@ int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct 
     if (pod)
         put_claims(&r, json_object_get(pod, "spec"), volumes);
     if (r.failed || !r.metadata.at)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod, or out of memory");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod");
     *ret = dc_steal(pod);
     return 0;
 }

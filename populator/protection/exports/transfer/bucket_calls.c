@@ -11,6 +11,7 @@
 #include "age/age.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
@@ -27,7 +28,7 @@
  * volumes.
  */
 #define LONG_CALL_MS 1800000u
-/* After this time, an export asks an agent again that had no sandbox. */
+/* After this time, an export asks an agent again that had no sandbox, or lacked a feature. */
 #define POD_S 600
 
 const char *dc_ex_push_reason(const char *reason)
@@ -153,16 +154,24 @@ static bool choose_callee(struct dc_view *v, const json_t *export, struct dc_ex_
                           uint32_t timeout_ms, struct dc_agent_pod *ret,
                           struct dc_ex_failure *failure, struct dc_outcome *out)
 {
-    const json_t *agents = dc_ready_agents(v, dc_choose_any_bundle(v));
+    const bool has_own_agents = dc_count_agents(v, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0;
+    const json_t *agents = dc_ready_agents(v, has_own_agents ? DC_OWN_AGENTS : bucket->bundle);
 
-    bucket->has_called_pod = dc_ex_now(v) < bucket->pod_until_s && dc_worker_template(v);
+    bucket->has_called_pod = (dc_ex_now(v) < bucket->pod_until_s ||
+                              (!has_own_agents && json_array_size(agents) == 0)) &&
+                             dc_worker_template(v);
     if (bucket->has_called_pod)
         return dc_ex_acquire_bucket_pod(v, dc_namespace(export), timeout_ms, ret, failure, out);
     if (dc_agent_pod_ready(
             json_array_get(agents, bucket->agent % DC_MAX(json_array_size(agents), 1u)), ret))
         return true;
-    dc_ex_fail_step(failure, v, "NoAgent",
-                    "no decant-node agent is ready: check the decant-node DaemonSet", out);
+    dc_ex_fail_step(
+        failure, v, "NoAgent",
+        has_own_agents
+            ? "no decant-node agent is ready: check the decant-node DaemonSet"
+            : "calls to the bucket need the decant-node DaemonSet or the PodTemplate "
+              "decant-worker: apply deploy/worker (Helm: set worker.enabled=true)",
+        out);
     return false;
 }
 
@@ -179,7 +188,8 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     struct dc_agent_pod agent;
 
     if (!to) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0,
+                      "cannot build the URL of %s from spec.destination.s3", call->object);
         return;
     }
     if (!choose_callee(v, export, bucket, timeout_ms, &agent, failure, out))
@@ -214,7 +224,6 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
     /* Every agent implements StoreObject, so there DC_UNSUPPORTED is an ordinary error. */
     const bool is_outdated = err->kind == DC_UNSUPPORTED && v->step != DC_EX_STEP_MANIFESTS;
 
-    bucket->outdated = is_outdated ? bucket->outdated + 1 : 0;
     if (answer->reply)
         return answer->reply;
     bucket->agent++;
@@ -223,13 +232,11 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
         bucket->pod_until_s = dc_ex_now(v) + POD_S;
         return NULL;
     }
-    if (is_outdated &&
-        bucket->outdated < dc_count_agents(v, dc_choose_any_bundle(v), DC_ANY_NODE, true))
-        return NULL;
-    bucket->outdated = 0;
     bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
     if (is_outdated)
         dc_ex_record_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+    else if (dc_err_problem(err) == DC_PROBLEM_NEEDS_WORKER)
+        dc_ex_record_failure(failure, v, "WorkerTemplateMissing", err->msg);
     else
         dc_ex_record_failure(failure, v, dc_ex_push_reason(dc_err_reason(err->kind)), err->msg);
     return NULL;
@@ -259,16 +266,16 @@ int dc_ex_decode_manifests(bool is_encrypted, const struct dc_ex_bucket *bucket,
         return dc_age_open(bucket->credentials.key, DC_AGE_TEXT, data->data, data->len, ret,
                            err);
     *ret = DC_BUF(data->len);
-    return dc_buf_add(ret, data->data, data->len) ? 0
-                                                  : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    (void)dc_xcheck(dc_buf_add(ret, data->data, data->len) ? ret : NULL);
+    return 0;
 }
 
 char **dc_ex_to_string_array(const json_t *array, size_t *ret_n)
 {
-    char **all = calloc(json_array_size(array) + 1, sizeof *all);
+    char **all = dc_xcalloc(json_array_size(array), sizeof *all);
 
     *ret_n = json_array_size(array);
-    for (size_t i = 0; all && i < *ret_n; i++)
+    for (size_t i = 0; i < *ret_n; i++)
         all[i] = dc_ex_cast_away_const(json_string_value(json_array_get(array, i)));
     return all;
 }

@@ -72,9 +72,10 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
             "{ss ss}", "name", volume->name, "leftOut",
             "not known: the node agent is an older version, which exports only disk.img if the "
             "volume has that file; export it again after the upgrade");
-    if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
-                             !dc_json_put(exact, "directory", make_stat(&c->directory))))
-        return NULL;
+    if (c->has_disk_file) {
+        (void)dc_json_put(exact, "file", make_stat(&c->file));
+        (void)dc_json_put(exact, "directory", make_stat(&c->directory));
+    }
     return json_pack("{ss ss sO so*}", "name", volume->name, "contentType",
                      m->tree ? "archive" : "kubevirt", "exact", exact, "leftOut",
                      describe_omissions(volume));
@@ -118,9 +119,9 @@ static json_t *make_server(const struct dc_ex_volume *volume)
     if (plan->phase == DC_EX_READY)
         dc_format_agent_address(&volume->agent, agent);
     return json_pack(
-        "{ss ss* ss* ss ss ss ss* ss* ss* ss* sI}", "volume", volume->name, "copyName",
+        "{ss ss* ss* ss ss ss ss* ss* ss* ss* ss* sI}", "volume", volume->name, "copyName",
         volume->copy_name, "copyUID", volume->copy_uid, "id", volume->id, "node", plan->node,
-        "agent", agent, "bundle", plan->node[0] && volume->bundle[0] ? volume->bundle : NULL,
+        "agent", agent, "agentName", agent[0] && volume->agent_name[0] ? volume->agent_name : NULL, "bundle", plan->node[0] && volume->bundle[0] ? volume->bundle : NULL,
         "worker", plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL, "route",
         dc_ex_route_name(plan->node[0] ? volume->route : volume->memory->route), "keptRoute",
         volume->kept_route, "generation", (json_int_t)plan->generation);

@@ -2,8 +2,7 @@
 /* snapshots/copies/record_workloads.c - finds the workloads that a new snapshot has to stop. */
 #include "snapshots/copies/stop.h"
 
-#include <stdio.h>
-
+#include "runtime/planned_condition.h"
 #include "workloads/groups.h"
 #include "workloads/vm_checks.h"
 
@@ -14,21 +13,22 @@ bool dc_ws_record_workloads(json_t *status, const json_t *snapshot,
 
     dc_check_vm_state(f->workload, f->instance, &verdict);
     if (verdict.result == DC_STOP_REFUSE) {
-        refusal->reason = verdict.reason;
-        (void)snprintf(refusal->message, sizeof refusal->message, "%s", verdict.message);
+        dc_set_reason(refusal, verdict.reason, "%s", verdict.message);
         return false;
     }
-    if (!dc_json_put(status, "copy",
-                     json_pack("{ss ss}", "phase", "Checking", "message",
-                               "preparing to stop the workload")))
-        return false;
+    (void)dc_json_put(
+        status, "copy",
+        json_pack("{ss ss}", "phase", "Checking", "message", "preparing to stop the workload"));
     const json_t *named = dc_json_text_is(f->workload, "kind", "Pod") ? NULL : f->workload;
     dc_autojson json_t *candidates =
         dc_stop_list_candidates(named, f->stateful_sets, f->deployments);
 
-    return candidates && dc_stop_add_nodes(status, f->pods) &&
-           (named ? dc_stop_add_workload(status, named)
-                  : dc_stop_add_users(status, candidates, f->claims, f->pods)) &&
-           (!dc_json_bool(snapshot, "spec.copy.rolling") ||
-            dc_group_assign(status, candidates, f->pods));
+    dc_stop_add_nodes(status, f->pods);
+    if (named)
+        dc_stop_add_workload(status, named);
+    else
+        dc_stop_add_users(status, candidates, f->claims, f->pods);
+    if (dc_json_bool(snapshot, "spec.copy.rolling"))
+        dc_group_assign(status, candidates, f->pods);
+    return true;
 }
