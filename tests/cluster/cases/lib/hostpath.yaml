@@ -46,7 +46,6 @@ spec:
     spec:
       serviceAccountName: hostpath-node
       nodeSelector: {kubernetes.io/hostname: node-1}
-      hostNetwork: true
       containers:
         - name: csi-provisioner
           image: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
@@ -79,5 +78,5 @@ spec:
         - {name: pods, hostPath: {path: /var/lib/kubelet/pods, type: DirectoryOrCreate}}
         - {name: plugins, hostPath: {path: /var/lib/kubelet/plugins, type: Directory}}
         - {name: registration, hostPath: {path: /var/lib/kubelet/plugins_registry, type: Directory}}
-        - {name: data, hostPath: {path: /var/lib/csi-hostpath-data, type: DirectoryOrCreate}}
+        - {name: data, hostPath: {path: /var/lib/hostpath-csi, type: DirectoryOrCreate}}
         - {name: dev, hostPath: {path: /dev, type: Directory}}
