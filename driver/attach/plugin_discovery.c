@@ -191,7 +191,7 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "CSI driver %s does not answer on %s: %.200s. Check that its node "
                        "plugin runs on this node, and that kubelet's directory is %s (Helm: "
-                       "node.kubeletDir)",
+                       "node.kubeletDir, or decant-agent.kubeletDir in the driver's chart)",
                        driver, node->socket, why.msg, kubelet_dir);
     *ret = dc_steal(node);
     return 0;
