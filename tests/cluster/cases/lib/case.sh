@@ -362,6 +362,6 @@ nothing_left()
     eventually 100 no_temporary_pvc
     eventually 100 no_volume
     eventually nothing_mounted
-    eventually no_journal || { journals | xargs -rd '\n' head -vc 500 >&2 && return 1; }
+    eventually no_journal || { journals | xargs -rd '\n' head -vc 500 >&2 || true; return 1; }
     eventually none_attached
 }
