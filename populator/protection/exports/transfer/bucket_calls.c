@@ -230,6 +230,7 @@ const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bu
     if (dc_err_problem(err) == DC_PROBLEM_NEEDS_WORKER && !bucket->has_called_pod &&
         dc_worker_template(v)) {
         bucket->pod_until_s = dc_ex_now(v) + POD_S;
+        dc_ex_record_failure(failure, v, "DirectModeFailed", err->msg);
         return NULL;
     }
     bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
