@@ -26,7 +26,7 @@ while read -r manifest; do
         FNR == 1 && $0 != "# SPDX-License-Identifier: Apache-2.0" {
             print file ":1: does not start with: # SPDX-License-Identifier: Apache-2.0"; bad = 1 }
         /^[^# ]/ && $0 != "---" { body = 1 }
-        /^kind: [A-Z]/ { kind = 1 }
+        /^kind: [A-Z]|^- op: / { kind = 1 } # A JSON patch has none.
         /^---/ && FNR > 1 { end() }
         function end() {
             if (body && !kind) { print file ":" FNR ": an object without a kind"; bad = 1 }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A CSI driver that brings its own agents: see deploy/docs/tasks/embedding.md.
+# agent.yaml shows what the component adds, for manifests that do not use it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
