@@ -5,9 +5,11 @@ It is the chart's only public template. README.md describes its arguments.
 {{- define "decant-agent.add" -}}
 {{- include "decant-agent.checkArguments" . -}}
 {{- $chart := index .root.Subcharts "decant-agent" -}}
-{{- if not $chart.Values.enabled }}{{ .manifests }}
+{{- $enabled := $chart.Values.enabled -}}
+{{- /* The traits stay without the agent, because they also apply to worker pods. */ -}}
+{{- if not (or $enabled .traits) }}{{ .manifests }}
 {{- else -}}
-  {{- if semverCompare "<1.30.0-0" .root.Capabilities.KubeVersion.Version -}}
+  {{- if and $enabled (semverCompare "<1.30.0-0" .root.Capabilities.KubeVersion.Version) -}}
     {{- fail (printf "decant-agent: Decant needs Kubernetes 1.30 or later, but this is %s. Set decant-agent.enabled=false." .root.Capabilities.KubeVersion.Version) -}}
   {{- end -}}
   {{- $settings := dict "values" $chart.Values "version" $chart.Chart.AppVersion "driver" .driver
@@ -18,7 +20,7 @@ It is the chart's only public template. README.md describes its arguments.
     {{- $object := fromYaml $text -}}
     {{- if $object.Error }}{{ fail (printf "decant-agent: \"manifests\" is not valid YAML: %s" $object.Error) }}{{ end -}}
     {{- $kind := $object.kind | default "" -}}
-    {{- if has $kind (list "DaemonSet" "CSIDriver") -}}
+    {{- if or (eq $kind "CSIDriver") (and $enabled (eq $kind "DaemonSet")) -}}
       {{- include (printf "decant-agent.change%s" $kind) (set $settings "object" $object) -}}
       {{- $text = toYaml $object -}}
     {{- end -}}
@@ -28,7 +30,7 @@ It is the chart's only public template. README.md describes its arguments.
 {{- end -}}
 
 {{- define "decant-agent.changeCSIDriver" -}}
-{{- $annotations := dict "bundle" (printf "%s/%s" .namespace .bundle) -}}
+{{- $annotations := .values.enabled | ternary (dict "bundle" (printf "%s/%s" .namespace .bundle)) (dict) -}}
 {{- range $trait, $value := .traits }}{{ $_ := set $annotations $trait (toString $value) }}{{ end -}}
 {{- include "decant-agent.setMetadata" (dict "object" .object "field" "annotations" "entries" $annotations) -}}
 {{- end -}}
