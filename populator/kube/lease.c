@@ -192,7 +192,7 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     struct dc_kube_lease *l = arg;
 
     l->call = NULL;
-    /* An update without a resourceVersion is invalid if another process has created the Lease. */
+    /* An update without a resourceVersion is invalid if someone else created the Lease. */
     if (l->observed || !l->spec.creates_by_update || reply->answer != DC_KUBE_INVALID)
         report_outage(l, reply);
     if (reply->answer == DC_KUBE_DONE) {

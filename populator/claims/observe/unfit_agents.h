@@ -3,7 +3,7 @@
  * observe/unfit_agents.h - keeps work away from agents that cannot do it.
  *
  * The health checks normally report a missing sandbox in advance. Otherwise, and if the agent
- * lacks a feature, the probe or the fill is refused. Without the worker PodTemplate, the agent is simply asked again.
+ * lacks a feature, the probe or the fill is refused. Without worker pods, it is repeated.
  */
 #pragma once
 #include "observe/observation.h"

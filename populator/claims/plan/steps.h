@@ -45,7 +45,7 @@ plan_step plan_validate;         /* There is no temporary PVC yet. */
 
 /* --- Choosing the route --- */
 
-/* Amends the report of `a` if an agent that lacks a sandbox or a feature is the reason for it. */
+/* Amends the report of `a` if its cause is an agent that lacks a sandbox or a feature. */
 void plan_explain_unfit_agent(const struct dc_observed *o, struct dc_action *a);
 /* Reports why Decant cannot populate the PVC in its StorageClass, if that is so. */
 plan_step plan_refuse_route;

@@ -117,7 +117,7 @@ static void record_check_failure(struct agent *a, const struct dc_err *err,
     free(h->problem);
     h->problem = dc_xstrdup(dc_escape_unprintable(err->msg, visible, sizeof visible));
     h->is_unreachable = h->failures >= FAILURES_TO_REPORT;
-    /* The changing count makes each event a new one. `decant doctor` relies on recent events. */
+    /* The changing count makes each event new. `decant doctor` relies on recent events. */
     if (h->is_unreachable)
         dc_add_event(out, DC_KUBE_WARNING, "AgentUnreachable",
                      "the controller cannot reach the agent on node %s (%u attempts): %s",

@@ -24,7 +24,7 @@ struct dc_agent_health {
     bool is_unreachable;         /* It has failed for longer than a restart takes. */
     bool lacks_sandbox;
 };
-/* Iterates over the ready agents that have been checked. Start with NULL, which also ends it. */
+/* Iterates over the ready agents that have been checked. Starts and ends with NULL. */
 const struct dc_agent_health *dc_next_agent_health(const struct dc_claims *c,
                                                    const struct dc_agent_health *previous);
 

@@ -77,7 +77,7 @@ int dc_lifetimes_parse(const char *leaf, const char *ca, struct dc_lifetimes *re
 /* Return the time to allow for a changed Secret to reach all its users. */
 uint64_t dc_rotation_settle_s(const struct dc_lifetimes *lifetimes);
 
-/* Return the PEM bundle of all trusted CAs, which the caller frees, or NULL if there is none. */
+/* Return the PEM bundle of all trusted CAs, which the caller frees, or NULL without a CA. */
 char *dc_rotation_bundle(const struct dc_rotation *r);
 
 enum dc_rotation_step {

@@ -13,7 +13,7 @@ void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *ob
 
 /*
  * Return a new Secret with its type and stringData, or NULL if a certificate of an
- * administrator is not text. It contains private keys, so call dc_secret_wipe() before freeing it.
+ * administrator is not text. It contains private keys, so free it after dc_secret_wipe().
  */
 json_t *dc_make_ca_secret(const struct dc_rotation *r);
 json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i);

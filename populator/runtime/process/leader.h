@@ -63,8 +63,8 @@ static inline bool dc_leader_leads(const struct dc_leader *l)
            dc_kube_lease_held(l->lease);
 }
 /*
- * Release the installation's own Lease, so that another replica can take over at once. `done` is
- * called within five seconds.
+ * Release the installation's own Lease, so that another replica can take over at once. `done`
+ * is called within five seconds.
  */
 void dc_leader_resign(struct dc_leader *l, void (*done)(void *arg), void *arg);
 /* Free the election state. `l` may be zeroed. */

@@ -31,7 +31,7 @@ const char *dc_bundle_namespace(const char *bundle, char ret[DC_LABEL_SIZE]);
 
 /* --- Certificates --- */
 
-/* The name that a certificate of any agent had up to 0.6.0, and that a supplied one may have. */
+/* The name in every agent's certificate up to 0.6.0. A supplied one may have it too. */
 #define DC_GENERIC_AGENT_NAME "decant-node"
 #define DC_OWN_AGENT_NAME     "platform." DC_GENERIC_AGENT_NAME
 #define DC_AGENT_NAME_SIZE    (DC_BUNDLE_SIZE + sizeof DC_GENERIC_AGENT_NAME)

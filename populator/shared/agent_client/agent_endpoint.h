@@ -39,8 +39,8 @@ static inline bool dc_endpoint_is_agent(const struct dc_agent_endpoint *e)
 }
 
 /*
- * Records dc_rotation_generic_name_until_s() for the pods of `bundle` that mount `secret`. Until
- * this is called, they need the bundle's own name.
+ * Records dc_rotation_generic_name_until_s() for the pods of `bundle` that mount `secret`.
+ * Until this is called, they need the bundle's own name.
  */
 void dc_record_generic_name(struct dc_runtime *rt, const char *bundle, const char *secret,
                             int64_t until_s);

@@ -161,7 +161,7 @@ static int send_if_supported(struct call_job *j, struct dc_err *err)
 {
     const int rc = send_request(j, dc_find_required_features(j->request), handle_result, err);
 
-    /* Other requests are not sent twice, so do not keep their credentials during a long call. */
+    /* Other requests are sent only once, so drop their credentials before a long call. */
     if (!get_job_identity(j->request, &(const char *){NULL}, &(int64_t){0}))
         protobuf_c_message_free_unpacked(dc_steal(j->request), NULL);
     return rc;

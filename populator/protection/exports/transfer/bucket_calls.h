@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * exports/transfer/bucket_calls.h - a destination's credentials, and bucket operations that
- * need no volume. They run on Decant's own agents, or else on the bundle that reads the export's
- * volumes, or else in a worker pod.
+ * need no volume. They run on Decant's own agents, or else on the bundle that reads the
+ * export's volumes, or else in a worker pod.
  *
  * spec.destination specifies a bucket or registry in the same way as an Import, with the same
  * Secrets.

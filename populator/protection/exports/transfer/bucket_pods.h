@@ -11,8 +11,8 @@ extern const struct dc_reconciler dc_ex_bucket_pod_reconciler;
 
 /*
  * Gets the namespace's pod for a call that takes at most `timeout_ms`. If it is not ready, has
- * it started and returns false. The export is then woken when it is ready, and `failure` records
- * why it cannot start.
+ * it started and returns false. The export is then woken when it is ready, and `failure`
+ * records why it cannot start.
  */
 bool dc_ex_acquire_bucket_pod(struct dc_view *v, const char *ns, uint32_t timeout_ms,
                               struct dc_agent_pod *ret, struct dc_ex_failure *failure,
