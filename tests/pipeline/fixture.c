@@ -45,14 +45,21 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
     t->ended = true;
 }
 
-static int start(struct t_fill *t, const struct dc_fill_spec *spec, struct dc_err *err)
+int t_fill_start_on(struct t_fill *t, struct dc_loop *loop, const struct dc_fill_spec *spec,
+                    struct dc_err *err)
 {
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = t};
 
+    *t = (struct t_fill){.loop = loop};
+    return dc_fill_start(loop, spec, &ev, &t->fill, err);
+}
+
+static int start(struct t_fill *t, const struct dc_fill_spec *spec, struct dc_err *err)
+{
     *t = (struct t_fill){0};
     if (dc_loop_new(&t->loop, err) != 0)
         return -1;
-    if (dc_fill_start(t->loop, spec, &ev, &t->fill, err) == 0)
+    if (t_fill_start_on(t, t->loop, spec, err) == 0)
         return 0;
     dc_loop_free(t->loop);
     t->loop = NULL;

@@ -24,8 +24,11 @@ struct t_fill {
     uint32_t retries_at_fall;
 };
 
-/* Starts the fill, and creates the loop if there is none. */
+/* Starts the fill on a new loop. */
 void t_fill_start(struct t_fill *t, const struct dc_fill_spec *spec);
+/* Starts the fill on another fill's loop. Wait for it with t_fill_turn(). */
+int t_fill_start_on(struct t_fill *t, struct dc_loop *loop, const struct dc_fill_spec *spec,
+                    struct dc_err *err);
 /* Run the loop until the end, for 20 seconds at most. Frees the loop. */
 void t_fill_wait(struct t_fill *t);
 /* Starts the fill, waits for it, and asserts the kind of its result. */

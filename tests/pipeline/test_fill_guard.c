@@ -127,8 +127,7 @@ TEST_WITH(an_extent_is_not_the_target_of_a_second_fill_in_a_group, enter_place, 
     assert_int_equal(dc_fill_group_new(&spec.group, &err), 0);
     t_fill_start(&first, &spec);
     spec.target_path = "hard";
-    second.loop = first.loop;
-    t_fill_start(&second, &spec);
+    assert_int_equal(t_fill_start_on(&second, first.loop, &spec, &err), 0);
     while (!second.ended)
         t_fill_turn(&second, 10);
     t_fill_wait(&first);

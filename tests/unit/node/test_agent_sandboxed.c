@@ -308,13 +308,13 @@ TEST(refuses_to_parse_while_the_sandbox_is_broken)
     resume_begin(&w, 1, false);
     expect_end(&w.f, "fill-1", "InternalError");
     Decant__V1alpha1__FillStatus *status = call_list_one(&w.f, "fill-1");
-    assert_string_equal(status->error->problem, "NoSandbox");
+    assert_string_equal(status->error->problem, "NeedsWorkerPod");
     free_status(status);
     expect_missing_sandbox(&w.f, "process,seccomp");
     probe.source = load.from = &w.r.source;
     Decant__V1alpha1__ProbeSourceResponse *p =
         call_agent(&w.f, "ProbeSource", &probe.base, &err);
-    assert_string_equal(p->refusal->problem, "NoSandbox");
+    assert_string_equal(p->refusal->problem, "NeedsWorkerPod");
     protobuf_c_message_free_unpacked(&p->base, NULL);
 
     assert_int_equal(symlink("/bin/false", program), 0);
