@@ -131,6 +131,18 @@ TEST(the_list_follows_the_bucket_but_keeps_newer_results)
     scene_check(EXPORT, rows, DC_LEN(rows), describe_status);
 }
 
+/* A shorter list would look as if that backup had been deleted. */
+TEST(a_backup_without_a_name_yields_no_list)
+{
+    Decant__V1alpha1__Backup nameless = DECANT__V1ALPHA1__BACKUP__INIT, *all[] = {&nameless};
+    Decant__V1alpha1__SyncBackupsResponse answer =
+        DECANT__V1ALPHA1__SYNC_BACKUPS_RESPONSE__INIT;
+
+    answer.backups = all;
+    answer.n_backups = DC_LEN(all);
+    assert_null(dc_ex_build_backup_list(NULL, &(struct dc_ex_sync){.answer = &answer}));
+}
+
 /* --- The conditions --- */
 
 static void set_conditions(struct scene *s, const json_t *export, json_t *status)
