@@ -9,6 +9,7 @@
 
 #include "cache/observe.h"
 #include "cache/status.h"
+#include "cache/versions.h"
 #include "decant/log.h"
 #include "runtime/process/metrics.h"
 #include "runtime/process/runtime.h"
@@ -77,6 +78,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     c->work = work;
     c->shared = (struct dc_cache_context){settings, json_object()};
+    dc_work_runtime(work)->prepared_versions = json_object();
     if (dc_metrics_add_all(dc_work_runtime(work)->metrics->all, metrics, FAMILIES, c->family,
                            err) != 0)
         return -1;
@@ -91,7 +93,10 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
 static void close_context(void *context)
 {
-    json_decref(((struct cache *)context)->shared.refusals);
+    struct cache *c = context;
+
+    json_decref(c->shared.refusals);
+    json_decref(dc_steal(dc_work_runtime(c->work)->prepared_versions));
 }
 
 static void set_gauges(const struct cache *c, const struct dc_cache_world *w)
@@ -135,7 +140,8 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 
 struct reconcile_state {
     const char *deletion_reason; /* Static reason for the last deletion, for the metric. */
-    char spare_of[256];          /* The cached PVC for which a spare was last requested. */
+    /* The cached PVC that was last requested, or for which a spare was. */
+    char requested[256];
 };
 
 static void refuse_claim(const struct dc_view *view, const json_t *claim,
@@ -155,8 +161,8 @@ static void refuse_claim(const struct dc_view *view, const json_t *claim,
     dc_cache_mark_unusable(view, claim, "CacheFull", message, out);
 }
 
-/* Pause the creation of spares for one cached volume. Others are not affected. */
-static void pause_spares(const struct dc_view *view, const char *cached, const char *why)
+/* Pause the creation of one cached volume or of its spares. Others are not affected. */
+static void record_refusal(const struct dc_view *view, const char *cached, const char *why)
 {
     const struct cache *c = view->context;
 
@@ -187,13 +193,14 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
         return;
     switch (plan->step) {
     case DC_CACHE_IDLE:
+    case DC_CACHE_ADD_VERSION:
         break;
     case DC_CACHE_DELETE:
         dc_log(DC_LOG_INFO, "control", "deleting a cached volume or spare",
                {"claim", dc_name(claim)}, {"ns", plan->item->ns}, {"reason", plan->why});
         if (plan->item->spare && plan->item->displaced)
-            pause_spares(view, dc_cache_parent_of(claim),
-                         dc_json_annotation(claim, DC_ANNOTATION_CACHE_MESSAGE));
+            record_refusal(view, dc_cache_parent_of(claim),
+                           dc_json_annotation(claim, DC_ANNOTATION_CACHE_MESSAGE));
         delete_cache_claim(view, claim, plan->item->maybe_used, out);
         break;
     case DC_CACHE_ADMIT:
@@ -203,7 +210,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
         refuse_claim(view, claim, plan, out);
         break;
     case DC_CACHE_RECORD_USE:
-        dc_cache_annotate_time(view, claim, DC_ANNOTATION_CACHE_USED, out);
+        dc_cache_record_use(view, claim, out);
         break;
     case DC_CACHE_ADD_SPARE:
         dc_spare_create(view, claim, dc_cache_find_source(view, claim), plan->number, out);
@@ -211,15 +218,15 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     }
 }
 
-static void record_spare_response(struct dc_view *view, const struct reconcile_state *store)
+static void record_create_response(struct dc_view *view, const struct reconcile_state *store)
 {
     const struct cache *c = view->context;
     const struct dc_answer *a = view->answers;
 
     if (dc_is_refusal(view, a))
-        pause_spares(view, store->spare_of, a->err.msg);
+        record_refusal(view, store->requested, a->err.msg);
     else if (a->answer == DC_KUBE_DONE &&
-             json_object_del(c->shared.refusals, store->spare_of) == 0)
+             json_object_del(c->shared.refusals, store->requested) == 0)
         dc_wake_topic(c->work, DC_CACHE_REFUSALS);
 }
 
@@ -227,7 +234,7 @@ static void record_spare_response(struct dc_view *view, const struct reconcile_s
  * Expire old records of rejected spares. A cached volume that still needs one has retried by
  * then, which renews its record.
  */
-static void expire_spare_rejections(struct dc_view *view, struct dc_outcome *out)
+static void expire_refusals(struct dc_view *view, struct dc_outcome *out)
 {
     const struct cache *c = view->context;
     const char *name;
@@ -267,6 +274,31 @@ static void flag_possibly_used_spares(struct dc_view *view, struct dc_cache_obse
     }
 }
 
+/* Keep a failed version from being requested again as soon as its PVC has been deleted. */
+static void record_failed_versions(const struct dc_view *view,
+                                   const struct dc_cache_observation *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        const struct dc_cache_item *item = &s->items[i];
+        const char *name = dc_name(json_array_get(s->claims, i));
+
+        if (item->is_published && !item->spare && (item->given_up || item->lost) &&
+            !dc_cache_get_refusal(view, name))
+            record_refusal(view, name, NULL);
+    }
+}
+
+static void prepare_versions(struct dc_view *view, struct reconcile_state *store,
+                             struct dc_outcome *out)
+{
+    const struct cache *c = view->context;
+    json_t *prepared = dc_work_runtime(c->work)->prepared_versions;
+
+    (void)json_object_clear(prepared);
+    if (dc_cache_prepare_versions(view, prepared, store->requested, out))
+        out->step = DC_CACHE_ADD_VERSION;
+}
+
 static void reconcile_cache(struct dc_view *view, const json_t *object, void *state,
                             struct dc_outcome *out)
 {
@@ -278,21 +310,25 @@ static void reconcile_cache(struct dc_view *view, const json_t *object, void *st
     (void)object;
     if (view->step == DC_CACHE_DELETE && view->answers[0].answer == DC_KUBE_DONE)
         dc_series_add(dc_series_of(c->family[DELETIONS], store->deletion_reason), 1);
-    if (view->step == DC_CACHE_ADD_SPARE && view->n_answers > 0)
-        record_spare_response(view, store);
-    expire_spare_rejections(view, out);
+    if ((view->step == DC_CACHE_ADD_SPARE || view->step == DC_CACHE_ADD_VERSION) &&
+        view->n_answers > 0)
+        record_create_response(view, store);
+    expire_refusals(view, out);
     dc_cache_observe(view, NULL, &s);
     const struct dc_cache_world world = {s.items, s.n, c->shared.limits, view->wall_ms};
 
     flag_possibly_used_spares(view, &s, out);
+    record_failed_versions(view, &s);
     dc_cache_plan_next(&world, &plan);
     set_gauges(c, &world);
     const json_t *claim =
         plan.item ? json_array_get(s.claims, (size_t)(plan.item - s.items)) : NULL;
     apply_plan(view, claim, &plan, out);
-    (void)snprintf(store->spare_of, sizeof store->spare_of, "%s", dc_name(claim));
+    (void)snprintf(store->requested, sizeof store->requested, "%s", dc_name(claim));
     store->deletion_reason = plan.why;
     out->step = (int)plan.step;
+    if (plan.step == DC_CACHE_IDLE)
+        prepare_versions(view, store, out);
 }
 
 static const struct dc_reconciler store_reconciler = {
@@ -312,6 +348,9 @@ static const struct dc_watch watches[] = {{DC_KUBE_PVC, .changed = count_hit},
                                           {DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
                                           {.kind = DC_KUBE_SNAPSHOT},
                                           {.kind = DC_KUBE_CLONE},
+                                          {.kind = DC_KUBE_SNAPSHOTCONTENT},
+                                          {DC_KUBE_DATASOURCE, .sync_optional = true},
+                                          {DC_KUBE_DATAVOLUME, .sync_optional = true},
                                           {DC_KUBE_NAMESPACE, .sync_optional = true},
                                           {DC_KUBE_EVENT, .sync_optional = true}};
 

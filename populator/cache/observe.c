@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/system/required_memory.h"
 #include "base/time/clock.h"
+#include "cache/versions.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/cache_pvc.h"
 
@@ -116,7 +117,9 @@ static struct sources find_sources(struct dc_view *view, const json_t *claim)
 
 const json_t *dc_cache_find_source(struct dc_view *view, const json_t *claim)
 {
-    return find_sources(view, claim).best;
+    return dc_cache_is_published(claim, view->config->volumes_ns)
+               ? dc_cache_find_publisher(view, claim)
+               : find_sources(view, claim).best;
 }
 
 static void add_origin_key(const json_t *snapshot, struct dc_keys *ret)
@@ -199,7 +202,7 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
         .seen_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_SEEN),
         .used_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_USED),
         .number = (unsigned)number,
-        .spare_refused_ms = dc_json_int(dc_cache_refusal_of(view, claim), "at"),
+        .spare_refused_ms = dc_json_int(dc_cache_get_refusal(view, dc_name(claim)), "at"),
         .spare = spare,
         .copy = copy,
         .admitted = dc_json_annotation(claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL,
@@ -214,12 +217,16 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
 
 static void observe_users(struct dc_view *view, const json_t *claim, struct dc_cache_item *item)
 {
+    item->busy = !view->config->release && (item->spare ? dc_spare_is_reserved(view, claim)
+                                                        : is_being_cloned(view, claim));
+    if (dc_cache_is_published(claim, view->config->volumes_ns)) {
+        dc_cache_observe_version(view, claim, item);
+        return;
+    }
     const struct sources sources = find_sources(view, claim);
 
     item->spares = item->spare || item->copy ? 0 : (unsigned)count_spares(sources.best, claim);
     item->spares_ns = dc_namespace(sources.best);
-    item->busy = !view->config->release && (item->spare ? dc_spare_is_reserved(view, claim)
-                                                        : is_being_cloned(view, claim));
     /* Replace a spare that failed with one namespace's credentials if another's can be used. */
     item->unwanted = !has_matching_source(view, claim, &sources) ||
                      (item->spare && item->given_up && !item->changed &&

@@ -21,7 +21,7 @@ void dc_cache_observation_done(struct dc_cache_observation *s);
 
 /*
  * Among the Imports or Clones with this cached PVC's source, return the one that requests the
- * most spares, or NULL.
+ * most spares, or NULL. For the cache of a DataSource, return that DataSource.
  */
 const json_t *dc_cache_find_source(struct dc_view *view, const json_t *claim);
 
@@ -30,7 +30,7 @@ struct dc_cache_context {
     const struct dc_cache_limits *limits;
     /*
      * Maps a cached PVC's name to {"at", "message"} if its last spare was rejected or evicted
-     * for space.
+     * for space, or if it holds a DataSource's version and has itself failed.
      */
     json_t *refusals;
 };
@@ -42,9 +42,8 @@ static inline const struct dc_cache_limits *dc_cache_limits_of(const struct dc_v
     return ((const struct dc_cache_context *)view->context)->limits;
 }
 
-/* Return the record of this cached PVC's last rejected spare, or NULL. */
-static inline const json_t *dc_cache_refusal_of(const struct dc_view *view, const json_t *claim)
+/* Return the record in `refusals` for the cached PVC with this name, or NULL. */
+static inline const json_t *dc_cache_get_refusal(const struct dc_view *view, const char *name)
 {
-    return json_object_get(((const struct dc_cache_context *)view->context)->refusals,
-                           dc_name(claim));
+    return json_object_get(((const struct dc_cache_context *)view->context)->refusals, name);
 }

@@ -127,7 +127,8 @@ static void find_outdated(const struct cache_inventory *s, const item_ref *items
         for (; end < n && strcmp(items[end]->version, version) == 0; end++)
             changed = changed || (items[end]->changed && !items[end]->deleting);
         for (size_t i = first; i < end; i++)
-            get_item_state(s, items[i])->outdated = changed || other_ms > items[i]->seen_ms;
+            get_item_state(s, items[i])->outdated =
+                changed || (!items[i]->is_published && other_ms > items[i]->seen_ms);
     }
 }
 

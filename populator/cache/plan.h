@@ -34,6 +34,8 @@ struct dc_cache_item {
     int64_t spare_refused_ms; /* When a spare was last rejected or evicted for space, or 0. */
     bool spare;
     bool copy; /* A copy for nodes that cannot reach the original. */
+    /* The source is a DataSource, whose current and next versions are both kept. */
+    bool is_published;
     bool admitted, filled, deleting;
     bool busy;     /* A PVC is being populated from this one. */
     bool unwanted; /* No Import or Clone has this source, or Decant is being uninstalled. */
@@ -56,6 +58,7 @@ enum dc_cache_step {
     DC_CACHE_REFUSE,
     DC_CACHE_RECORD_USE,
     DC_CACHE_ADD_SPARE,
+    DC_CACHE_ADD_VERSION, /* Chosen by cache/versions.h instead of DC_CACHE_IDLE. */
 };
 
 struct dc_cache_plan {

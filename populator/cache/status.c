@@ -37,7 +37,8 @@ static struct cache_summary summarize_cache(const struct dc_view *view,
         if (item->copy) /* Local copies are optional, and do not affect the state. */
             continue;
         if (item->spare_refused_ms > 0)
-            sum.spare_failure = dc_json_str(dc_cache_refusal_of(view, claim), "message");
+            sum.spare_failure =
+                dc_json_str(dc_cache_get_refusal(view, dc_name(claim)), "message");
         if (item->given_up && item->spare) {
             sum.spare_failure = dc_json_annotation(claim, DC_ANNOTATION_CACHE_MESSAGE);
         } else if (item->given_up) {

@@ -15,6 +15,7 @@
 #include "claims/sources/probe.h"
 #include "claims/sources/probe_pods.h"
 #include "claims/sources/uploads.h"
+#include "claims/status/clone_version.h"
 #include "claims/status/outages.h"
 #include "claims/status/population.h"
 #include "claims/status/restored_claims.h"
@@ -157,6 +158,7 @@ static const struct dc_watch watches[] = {
     {DC_KUBE_STORAGEPROFILE, .sync_optional = true},
     {.kind = DC_KUBE_REFERENCEGRANT},
     {.kind = DC_KUBE_DATAVOLUME},
+    {DC_KUBE_DATASOURCE, .sync_optional = true},
     {.kind = DC_KUBE_VOLUMEEXPORT, .sync_optional = true},
     {.kind = DC_KUBE_WORKLOADSNAPSHOT, .sync_optional = true},
     {.kind = DC_KUBE_WORKLOADRESTORE, .sync_optional = true},
@@ -266,7 +268,7 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_read_lock_reconciler,       &dc_read_fence_reconciler,
     &dc_device_content_reconciler,  &dc_probe_pod_reconciler,
     &dc_reused_volume_reconciler,   &dc_replaced_volume_reconciler,
-    &dc_reader_pod_reconciler};
+    &dc_reader_pod_reconciler,      &dc_clone_version_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -11,7 +11,8 @@ decant_library(runtime CONVERSION
         process/metrics.c process/program.c process/review_cache.c process/runtime.c process/scraper_access.c
         process/hooks.c process/other_installation.c process/settings.c
         schedule/schedule.c
-        storage/bundle.c storage/claim_data.c storage/claim_selector.c storage/class_lookup.c storage/destroy.c
+        storage/bundle.c storage/claim_data.c storage/claim_selector.c storage/class_lookup.c
+        storage/cache_annotations.c storage/data_sources.c storage/destroy.c storage/grants.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/fast_paths.c
         storage/kept_inventory.c storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/restored_claim.c storage/snapshot_trust.c storage/storage_class.c

@@ -15,7 +15,7 @@
 
 /*
  * Labels on the cache's PVCs. These also have DC_LABEL_CLAIM_NS, with the namespace of their
- * Import or Clone.
+ * Import, Clone or DataSource.
  */
 #define DC_LABEL_CACHE         DC_PREFIX "cache"        /* "volume" or "spare". */
 #define DC_LABEL_CACHE_SOURCE  DC_PREFIX "cache-source" /* See struct dc_cache_key. */
@@ -40,6 +40,14 @@
 #define DC_ANNOTATION_CACHE_USED    DC_PREFIX "cache-used"
 #define DC_ANNOTATION_CACHE_REASON  DC_PREFIX "cache-reason"
 #define DC_ANNOTATION_CACHE_MESSAGE DC_PREFIX "cache-message"
+/*
+ * Annotations on the cache's PVCs for a DataSource: the version as JSON (see
+ * shared/volumes/clone_origin.h), the bytes that the first user's PVC requested, and when a
+ * user's PVC last used this volume or its predecessor.
+ */
+#define DC_ANNOTATION_CACHE_TARGET  DC_PREFIX "cache-target"
+#define DC_ANNOTATION_CACHE_REQUEST DC_PREFIX "cache-request"
+#define DC_ANNOTATION_CACHE_WANTED  DC_PREFIX "cache-wanted"
 /* Annotation on a temporary PVC that takes over a spare: the name of the spare's PV. */
 #define DC_ANNOTATION_SPARE_VOLUME DC_PREFIX "spare-volume"
 /*

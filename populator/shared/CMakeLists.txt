@@ -11,7 +11,7 @@ decant_library(shared CONVERSION
         source_spec/backup_source.c source_spec/content_record.c source_spec/credentials.c
         source_spec/import_kinds.c source_spec/renewed_url.c source_spec/source_spec.c
         source_spec/token_exchange.c source_spec/token_services.c
-        volumes/cache_pvc.c volumes/class_traits.c volumes/clone_source_pvc.c volumes/device_clone.c
+        volumes/cache_pvc.c volumes/class_traits.c volumes/clone_origin.c volumes/clone_source_pvc.c volumes/device_clone.c
         volumes/new_pv_binding.c volumes/node_selection.c volumes/operation_copy.c volumes/permitted_routes.c
         volumes/quantity.c volumes/quota.c volumes/read_lock.c volumes/scratch_class.c
         volumes/temporary_snapshot.c volumes/unreachable_volumes.c volumes/unwritten_periods.c

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(datasources CONVERSION
-    SOURCES controller.c resolve.c
-    LINK decant_base decant_net decant_kube decant_runtime)
+    SOURCES controller.c follow.c
+    LINK decant_base decant_net decant_kube decant_runtime decant_schedules)

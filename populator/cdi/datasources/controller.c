@@ -7,21 +7,15 @@
 
 #include "base/num.h"
 #include "datasources/datasources.h"
+#include "datasources/follow.h"
 #include "runtime/condition.h"
 #include "runtime/names.h"
-
-static json_t *make_source(const struct dc_ds_ref *origin)
-{
-    if (origin->kind == DC_DS_NOTHING)
-        return json_object();
-    return json_pack("{s{ss ss}}", origin->kind == DC_DS_CLAIM ? "pvc" : "snapshot",
-                     "namespace", origin->ns, "name", origin->name);
-}
+#include "runtime/process/runtime.h"
 
 json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
                           const char *now)
 {
-    json_t *source = make_source(&plan->origin);
+    json_t *source = dc_ds_make_source(&plan->origin);
 
     /* As in CDI, update the Ready condition's timestamp when the image changes. */
     if (plan->ready && !json_equal(source, json_object_get(previous, "source")))
@@ -63,6 +57,7 @@ json_t *dc_ds_labels_make(const json_t *datasource, const json_t *origin)
 static void reconcile_datasource(struct dc_view *v, const json_t *datasource, void *state,
                                  struct dc_outcome *out)
 {
+    struct dc_runtime *const *runtime = v->context;
     struct dc_ds_observation s;
     struct dc_ds_plan plan;
 
@@ -72,11 +67,21 @@ static void reconcile_datasource(struct dc_view *v, const json_t *datasource, vo
     dc_ds_observe(v, datasource, &s);
     dc_ds_plan_next(&s.observed, &plan);
     dc_set_status(out, dc_ds_status_make(&plan, json_object_get(datasource, "status"), v->now));
+    dc_ds_follow_schedule(v, datasource, (*runtime)->prepared_versions, out);
 
-    json_t *labels = dc_ds_labels_make(datasource, s.origin);
+    json_t *labels = out->n_requests == 0 ? dc_ds_labels_make(datasource, s.origin) : NULL;
     if (labels)
         dc_merge(out, DC_KUBE_DATASOURCE, datasource,
                  json_pack("{s{so}}", "metadata", "labels", labels));
+}
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    (void)settings;
+    (void)err;
+    *(struct dc_runtime **)context = dc_work_runtime(work);
+    return 0;
 }
 
 static const struct dc_reconciler datasources = {
@@ -89,7 +94,8 @@ static const struct dc_reconciler *const reconcilers[] = {&datasources};
 static const struct dc_watch watches[] = {{.kind = DC_KUBE_PVC},
                                           {.kind = DC_KUBE_PV},
                                           {.kind = DC_KUBE_SNAPSHOT},
-                                          {.kind = DC_KUBE_DATAVOLUME}};
+                                          {.kind = DC_KUBE_DATAVOLUME},
+                                          {DC_KUBE_WORKLOADSNAPSHOT, .sync_optional = true}};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATASOURCE};
 
 const struct dc_controller dc_datasources_controller = {
@@ -102,4 +108,6 @@ const struct dc_controller dc_datasources_controller = {
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,
     .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct dc_runtime *),
+    .open = open_context,
 };

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "datavolumes/cache_annotations.h"
 #include "datavolumes/observe.h"
 #include "datavolumes/static_volume.h"
 #include "runtime/frame/health.h"
+#include "runtime/storage/cache_annotations.h"
 #include "runtime/storage/new_claim.h"
 
 /*
@@ -58,7 +58,8 @@ static void create_source(const struct dc_dv_observation *s, struct dc_outcome *
 {
     json_t *source = dc_dv_source_make(s->dv, &s->origin, &s->defaults);
 
-    (void)dc_json_put(json_object_get(source, "spec"), "cache", dc_dv_cache_make(s->cache_of));
+    (void)dc_json_put(json_object_get(source, "spec"), "cache",
+                      dc_make_cache_spec(s->cache_of));
     dc_create(out, dc_dv_source_kind(s->observed.source), source);
 }
 
@@ -78,7 +79,7 @@ static void create_claim(struct dc_view *v, const struct dc_dv_observation *s,
     if (s->observed.refusal.kind != DC_DV_ACCEPTED)
         return;
     dc_dv_list_ignored(s->dv, &s->defaults, &ignored);
-    dc_dv_list_ignored_spares(s->cache_of, &ignored);
+    dc_list_ignored_spares(s->cache_of, &ignored);
     if (ignored.text[0])
         dc_add_event(out, DC_KUBE_WARNING, DC_IGNORED, "%s", ignored.text);
     if (dc_dv_guesses_modes(s->dv, &s->defaults))

@@ -9,10 +9,11 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "datavolumes/cache_annotations.h"
+#include "datavolumes/cache_owner.h"
 #include "datavolumes/static_volume.h"
 #include "kube/patch.h"
 #include "profiles/profiles.h"
+#include "runtime/storage/cache_annotations.h"
 #include "runtime/storage/claim_data.h"
 
 /* --- The PVC --- */
@@ -336,7 +337,7 @@ static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
         const struct dc_ds_ref image = s->source ? read_clone(s->source) : s->origin;
 
         s->cache_of = dc_dv_find_cache_owner(v, &image);
-        dc_autojson json_t *wanted = dc_dv_cache_make(s->cache_of);
+        dc_autojson json_t *wanted = dc_make_cache_spec(s->cache_of);
         o->source_stays = json_equal(has, wanted);
     }
 }

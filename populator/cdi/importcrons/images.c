@@ -287,10 +287,7 @@ static void add_source_key(const json_t *object, struct dc_keys *ret)
 
     if ((ref.kind == DC_DS_CLAIM || ref.kind == DC_DS_SNAPSHOT) &&
         !dc_json_text_is(object, "status.phase", "Succeeded"))
-        dc_keys_add(
-            ret, ref.ns,
-            dc_source_key(ref.kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot",
-                          ref.name, key));
+        dc_keys_add(ret, ref.ns, dc_source_key(dc_ds_get_kind_name(&ref), ref.name, key));
 }
 
 /* Both are keyed by the source's namespace and dc_source_key(). */

@@ -441,6 +441,10 @@ static void request_cached_volume(struct dc_action_run *run)
     const struct dc_observation *s = run->s;
     struct dc_cache_pvc_spec wish = {
         .claim = s->claim,
+        .source = s->source,
+        .bytes = s->cache.bytes,
+        .request_bytes = s->observed.claim.request_bytes,
+        .wanted_ms = view->wall_ms,
         .key = &s->cache.key,
         .copied = &run->claims->observer.copied,
         .node = s->observed.class.wait_for_consumer ? run->action->node : "",

@@ -23,8 +23,8 @@ enum dc_step {
     DC_STEP_READ_CA,      /* Read the Secret of the certificate authority. */
     DC_STEP_CERTIFICATE,  /* Create the Secret with a worker pod's certificate. */
     DC_STEP_SERVE_SOURCE, /* Have another node serve the source volume of a copy. */
-    DC_STEP_CHECKS, /* Before the rebind, read the cached objects again from the API server. */
-    DC_STEP_LABELS, /* Before the rebind, copy the image's labels to the PVC. */
+    DC_STEP_CHECKS,       /* Read cached objects again from the API server. */
+    DC_STEP_LABELS,       /* Before the rebind, copy the image's labels to the PVC. */
     /* Have an agent record on its disk that the PV is being bound to the user's PVC. */
     DC_STEP_HANDOVER,
 

@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "claims/apply/apply.h"
+#include "claims/apply/live_objects.h"
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
@@ -28,6 +29,7 @@
 #include "runtime/storage/traits.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/source_spec.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/permitted_routes.h"
@@ -161,7 +163,34 @@ static void suggest_faster_route(struct dc_action_run *run)
                                    reads_pvc ? s->source_volume : NULL, s->claim, run->out);
 }
 
-void dc_run_create_temporary_pvc(struct dc_action_run *run)
+/*
+ * The temporary PVC fixes the version of a DataSource. The watch may lag, and a PVC that is
+ * created after a rollback must not get the withdrawn version.
+ */
+static bool verify_data_source(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_kube_ref ref =
+        dc_read_clone_ref(dc_json_at(s->source, "spec.source"), s->source_ns);
+
+    if (ref.kind != DC_KUBE_DATASOURCE || s->observed.cache.is_cache_pvc)
+        return true;
+    struct dc_ds_observation seen;
+    const json_t *named = dc_view_get(run->view, ref.kind, ref.ns, ref.name);
+
+    dc_ds_observe(run->view, named, &seen);
+    const char *alias = seen.observed.referenced.name;
+    const bool has_alias = seen.observed.next_exists;
+    const struct dc_rebind_check checks[] = {
+        {DC_EXPECT_UNCHANGED, ref, named},
+        {DC_EXPECT_UNCHANGED,
+         {ref.kind, ref.ns, alias, NULL},
+         has_alias ? dc_view_get(run->view, ref.kind, ref.ns, alias) : NULL}};
+
+    return dc_verify_live_objects(run, checks, has_alias ? 2 : 1);
+}
+
+static void create_temporary_pvc(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
@@ -223,6 +252,12 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
     suggest_faster_route(run);
     create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL,
                  dc_is_scratch_claim(s->claim));
+}
+
+void dc_run_create_temporary_pvc(struct dc_action_run *run)
+{
+    if (verify_data_source(run))
+        create_temporary_pvc(run);
 }
 
 /*

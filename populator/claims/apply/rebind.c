@@ -11,12 +11,11 @@
  * VolumeAttachments are checked only in the cache, since nobody else attaches the PV of a
  * temporary PVC.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "claims/apply/apply.h"
-#include "claims/apply/rebind_check.h"
+#include "claims/apply/live_objects.h"
 #include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
@@ -68,7 +67,8 @@ static void list_checks(const struct dc_action_run *run, struct rebind_checks *c
              NULL},
             NULL};
     (void)dc_source_kind(s->claim, &kind);
-    if (!dc_has_implicit_source(s->claim))
+    if (!dc_has_implicit_source(s->claim) &&
+        !dc_cache_is_published(s->claim, run->view->config->volumes_ns))
         c->all[c->n++] = (struct dc_rebind_check){
             DC_EXPECT_UNCHANGED, {kind, s->source_ns, o->claim.source_name, NULL}, s->source};
     if (!o->origin.clone)
@@ -83,52 +83,12 @@ static void list_checks(const struct dc_action_run *run, struct rebind_checks *c
             (struct dc_rebind_check){DC_EXPECT_UNCHANGED, dc_ref_of(kind, s->grant), s->grant};
 }
 
-/*
- * Reads one object. Sources and grants are listed by name, because RBAC always allows list for
- * them, but not always get.
- */
-static void read_live_object(const struct dc_rebind_check *c, struct dc_outcome *out)
-{
-    char selector[sizeof "metadata.name=" + 256];
-
-    if (c->expects != DC_EXPECT_UNCHANGED) {
-        dc_read(out, c->ref.kind, c->ref.ns, c->ref.name);
-        return;
-    }
-    (void)snprintf(selector, sizeof selector, "metadata.name=%s", c->ref.name);
-    dc_add_request(out,
-                   &(struct dc_kube_request){.verb = DC_KUBE_LIST,
-                                             .ref = {c->ref.kind, c->ref.ns, NULL, NULL},
-                                             .field_selector = selector},
-                   NULL);
-}
-
-/*
- * Returns true if the live objects are as expected, and false while they are being read or if
- * they differ.
- */
 static bool verify_live_objects(struct dc_action_run *run)
 {
     struct rebind_checks checks = {0};
 
     list_checks(run, &checks);
-    if (run->step != DC_STEP_CHECKS) {
-        for (size_t i = 0; i < checks.n; i++)
-            read_live_object(&checks.all[i], run->out);
-        run->out->step = DC_STEP_CHECKS;
-        return false;
-    }
-    for (size_t i = 0; i < checks.n; i++) {
-        if (i < run->view->n_answers &&
-            dc_rebind_check_passes(&checks.all[i], &run->view->answers[i],
-                                   dc_name(run->s->volume)))
-            continue;
-        (void)dc_fail(&run->out->failure, DC_BUSY, 0,
-                      "the controller's cached copy of %s is out of date",
-                      checks.all[i].ref.name);
-        return false;
-    }
-    return true;
+    return dc_verify_live_objects(run, checks.all, checks.n);
 }
 
 /*
@@ -138,11 +98,13 @@ static bool verify_live_objects(struct dc_action_run *run)
 static bool has_disk_file(const struct dc_observation *s)
 {
     const char *content = dc_json_annotation(s->origin, DC_ANNOTATION_CDI_CONTENT);
+    const json_t *spec = dc_observation_source_spec(s);
 
     if (s->observed.volume.block)
         return false;
     if (!s->observed.origin.clone)
-        return !dc_source_is_tree(dc_observation_source_spec(s));
+        return !dc_source_is_tree(spec) &&
+               !(json_object_get(spec, "blank") && json_object_get(spec, DC_FROM_BACKUP));
     return (content && strcmp(content, "kubevirt") == 0) ||
            dc_json_text_is(s->origin, "spec.volumeMode", "Block") ||
            dc_json_text_is(s->origin_volume, "spec.sourceVolumeMode", "Block");

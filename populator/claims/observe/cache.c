@@ -13,7 +13,9 @@
 #include "observe/clone_grants.h"
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/quota.h"
 #include "shared/worker_pod/worker_pod.h"
 
 /* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
@@ -40,21 +42,6 @@ void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 }
 
 /* --- The cached volume --- */
-
-/*
- * Whether the Clone may read its source. Every PVC needs this permission, even if the data is
- * cached.
- */
-static bool may_clone(struct dc_view *view, const json_t *clone)
-{
-    const struct dc_clone_access wish = {
-        dc_namespace(clone), dc_name(clone), dc_json_str(clone, "spec.source.namespace"),
-        dc_json_text_or_empty(clone, "spec.source.name"),
-        dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot")};
-
-    return !wish.origin_ns || strcmp(wish.origin_ns, wish.ns) == 0 ||
-           dc_find_clone_permission(view, &wish, NULL);
-}
 
 static bool lacks_platform(const json_t *source)
 {
@@ -103,7 +90,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     char *version = s->cache.key.version;
 
     if (s->observed.cache.of_clone)
-        return s->source && may_clone(view, s->source) &&
+        return s->source && dc_may_clone(view, s->source) &&
                dc_cache_hash_clone_source(view, s->source, version);
     const char *architecture = find_architecture(view, s->source);
     if (!architecture) {
@@ -120,6 +107,23 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
                                  architecture, version);
 }
 
+/*
+ * Returns false if the PVC's quota does not allow the cached volume's size. As an ordinary
+ * Clone, it then reports that without making the cache unusable for other namespaces.
+ */
+static bool choose_cached_bytes(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_cache *c = &s->observed.cache;
+    const uint64_t request = s->observed.claim.request_bytes;
+
+    s->cache.bytes =
+        c->is_cache_pvc ? request : dc_cache_choose_bytes(view, s->source, s->claim, request);
+    if (s->cache.bytes <= request)
+        return true;
+    c->enlarged_bytes = s->cache.bytes;
+    return dc_quota_allows_size(view, s->claim, s->cache.bytes);
+}
+
 static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_observation *s)
 {
     const json_t *class =
@@ -134,7 +138,8 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
                                     "or encryption key for each namespace";
         return false;
     }
-    return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
+    return find_version(view, e, s) && choose_cached_bytes(view, s) &&
+           dc_cache_hash_source(s->source, shared, key->source) &&
            dc_cache_hash_pvc_settings(s->claim, class, &s->observer->copied, key->shape);
 }
 
@@ -168,7 +173,7 @@ static const json_t *find_cached(struct dc_view *view, const struct dc_observati
         if (!matches_cache_key(view, claim, DC_CACHE_VOLUME, &s->cache.key) ||
             dc_cache_parent_of(claim))
             continue;
-        if (dc_cache_requested_bytes(claim) == u->request_bytes)
+        if (dc_cache_requested_bytes(claim) == s->cache.bytes)
             return claim;
         if (u->block && !s->observed.cache.of_clone && !smaller &&
             dc_cache_requested_bytes(claim) < u->request_bytes && !dc_json_is_deleting(claim) &&
@@ -246,6 +251,7 @@ static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observ
 
     if (!s->cache.claim || dc_json_is_deleting(s->cache.claim) ||
         dc_cache_is_shared(s->source, s->observer->shared_caches) ||
+        dc_json_at(s->source, "spec.target") ||
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
     wait_until_timeout(view, dc_time_ms(s->claim, "metadata.creationTimestamp"),
@@ -304,7 +310,8 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
         if (matches_cache_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
             is_usable_in_namespace(claim, s) &&
             !json_is_false(json_object_get(s->observer->unused_spares, dc_uid(claim))) &&
-            dc_cache_requested_bytes(claim) == s->observed.claim.request_bytes)
+            dc_cache_requested_bytes(claim) ==
+                DC_MAX(s->cache.bytes, s->observed.claim.request_bytes))
             (void)json_array_append(volumes,
                                     (json_t *)(uintptr_t)find_spare_volume(view, claim));
     return dc_view_hold(view, volumes);
@@ -377,7 +384,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
     if (!has_node_affinity(volume))
         return;
     const bool may_copy = local.state == DC_CACHED_READY && !restores_in_any_zone(view, s) &&
-                          dc_cache_requested_bytes(first) == s->observed.claim.request_bytes &&
+                          dc_cache_requested_bytes(first) == s->cache.bytes &&
                           can_copy_cached_volume(view, s, volume);
     if (may_copy || json_array_size(s->cache.spares) > 0)
         s->cache.node = choose_node(view, e, s);
@@ -400,13 +407,13 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
 /* --- The PVC's data source --- */
 
 /*
- * Builds the spec of a Clone of the cached volume. A smaller volume must be copied, because
- * only a copy zeroes the remaining space.
+ * Builds the spec of a Clone of the cached volume. A smaller volume of an Import must be
+ * copied, because only a copy zeroes the remaining space.
  */
 static const json_t *describe_clone(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *cached = s->cache.claim;
-    bool smaller = dc_cache_requested_bytes(cached) < s->observed.claim.request_bytes;
+    bool smaller = dc_cache_requested_bytes(cached) < s->cache.bytes;
     bool allocates = dc_json_bool(s->source, "spec.preallocation") &&
                      !dc_json_text_is(s->source, "spec.contentType", "archive");
 
@@ -453,7 +460,7 @@ static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_
     struct dc_obs_cache *c = &s->observed.cache;
 
     if (!c->of_clone || c->is_cache_pvc ||
-        dc_json_text_is(s->source, "spec.source.kind", "VolumeSnapshot"))
+        dc_get_clone_origin(json_object_get(s->source, "spec"), "").kind == DC_KUBE_SNAPSHOT)
         return;
     if (e->cache.asked_ms == 0)
         e->cache.asked_ms = view->now_ms;
@@ -543,7 +550,7 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
     if (!c->is_cache_pvc && s->cache.claim)
         track_cached_volume(e, s->cache.claim);
     /* Like any Clone, the PVC gets no data once its permission has been revoked. */
-    if (cached && c->of_clone && s->source && !may_clone(view, s->source)) {
+    if (cached && c->of_clone && s->source && !dc_may_clone(view, s->source)) {
         c->spare_is_available = false;
         c->gone = true;
     }

@@ -27,6 +27,7 @@
 #include "runtime/storage/volume_snapshots.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/class_traits.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
@@ -300,6 +301,13 @@ static bool is_cdi_clone(const char *clone)
            dc_is_prefix_and_uid(clone, DC_CLAIM_SOURCE_PREFIX);
 }
 
+/* A snapshot of a PVC in use is no approved version, and CDI does not take one either. */
+static bool needs_idle_source(const struct dc_observation *s)
+{
+    return !s->cache.clone &&
+           (s->observed.origin.data_source || is_cdi_clone(s->observed.claim.source_name));
+}
+
 /*
  * Whether reader pods explain the source's attachments, provided that no other pod uses it. A
  * copy through a reader has seen none before its first generation, and that of a replaced
@@ -347,7 +355,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
 {
     const char *volume = dc_json_str(s->origin, "spec.volumeName");
     const json_t *v = volume ? dc_view_get(view, DC_KUBE_PV, NULL, volume) : NULL;
-    bool of_cdi = !s->cache.clone && is_cdi_clone(s->observed.claim.source_name), writes;
+    bool writes;
 
     if (v && !dc_json_text_is(v, "spec.claimRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
@@ -359,17 +367,18 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
     o->block = dc_json_text_is(v, "spec.volumeMode", "Block");
     o->bytes = dc_json_quantity(v, "spec.capacity.storage");
     o->user = describe_source_user(view, s, &writes);
-    o->written = of_cdi && writes;
+    o->written = needs_idle_source(s) && writes;
     o->unfilled = dc_judge_claim_data(s->origin, v) == DC_DATA_MISSING;
 }
 
-static void observe_grant(struct dc_view *view, struct dc_observation *s,
-                          struct dc_obs_origin *o)
+static void observe_grant(struct dc_view *view, struct dc_observation *s, const json_t *spec)
 {
-    bool own = s->cache.clone || strcmp(o->ns, s->source_ns) == 0;
-    const struct dc_clone_access wish = {s->source_ns, s->observed.claim.source_name, o->ns,
-                                         o->name, o->snapshot};
+    struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_clone_access wish =
+        dc_describe_clone_access(s->source_ns, s->observed.claim.source_name, spec);
+    bool own = s->cache.clone || strcmp(wish.origin_ns, s->source_ns) == 0;
 
+    o->data_source = wish.kind == DC_KUBE_DATASOURCE ? wish.origin : NULL;
     if (!own)
         s->grant = dc_find_clone_permission(view, &wish, &o->grant_advice);
     o->granted = own || s->grant;
@@ -380,11 +389,12 @@ static void observe_grant(struct dc_view *view, struct dc_observation *s,
 static void observe_origin(struct dc_view *view, struct dc_observation *s, const json_t *spec)
 {
     struct dc_obs_origin *o = &s->observed.origin;
-    const char *ns = dc_json_str(spec, "source.namespace");
+    const struct dc_kube_ref ref = dc_get_clone_origin(spec, s->source_ns);
 
-    o->snapshot = dc_json_text_is(spec, "source.kind", "VolumeSnapshot");
-    o->ns = ns ? ns : s->source_ns;
-    o->name = dc_json_text_or_empty(spec, "source.name");
+    o->snapshot = ref.kind == DC_KUBE_SNAPSHOT;
+    o->ns = ref.ns;
+    o->name = ref.name;
+    o->missing_version = dc_json_str(spec, "problem");
     o->requested_strategy = dc_parse_strategy(dc_json_text_or_empty(spec, "strategy"));
     o->exact = dc_json_bool(spec, "exact");
     if (o->exact)
@@ -392,14 +402,14 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->allocates = dc_json_bool(spec, "preallocation");
     o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
     o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);
-    observe_grant(view, s, o);
+    observe_grant(view, s, spec);
     /*
      * Without permission, do not read the source. The exception is an existing temporary PVC,
      * which had permission once and must be compared with the source.
      */
-    if (!o->granted && !s->temporary_pvc)
+    if ((!o->granted && !s->temporary_pvc) || ref.kind == DC_KUBE_DATASOURCE)
         return;
-    s->origin = dc_view_get(view, o->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, o->ns, o->name);
+    s->origin = dc_view_get(view, ref.kind, ref.ns, ref.name);
     o->uid = dc_json_text_or_empty(s->origin, "metadata.uid");
     o->exists = s->origin && !dc_json_is_deleting(s->origin);
     if (!o->exists)
@@ -717,14 +727,13 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
                                 .user = ""};
     s->observed.copy_source = (struct dc_obs_copy_source){
         .volume = "", .duplicate_pv_of = "", .class = "", .problem = ""};
-    o->clone = spec &&
+    o->clone = spec && !json_object_get(spec, "blank") &&
                (s->cache.clone || strcmp(s->observed.claim.source_kind, "Clone") == 0) &&
                !s->observed.source.refusal[0] &&
                (s->temporary_pvc || !dc_cache_is_awaited(&s->observed.cache));
     if (o->clone)
         observe_origin(view, s, spec);
-    e->needs_idle_source =
-        !o->snapshot && !s->cache.clone && is_cdi_clone(s->observed.claim.source_name);
+    e->needs_idle_source = !o->snapshot && needs_idle_source(s);
     dc_observe_clone_snapshot(view, e, s);
     observe_copy_source(view, e, s);
     dc_observe_proxy(view, s);

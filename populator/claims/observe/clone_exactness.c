@@ -106,7 +106,8 @@ static bool is_users_clone(const struct dc_observation *s)
             return false;
     }
     return dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Clone") &&
-           !dc_has_implicit_source(s->claim) && !dc_json_label(s->claim, DC_LABEL_CACHE);
+           !dc_has_implicit_source(s->claim) &&
+           (s->observed.origin.data_source || !dc_json_label(s->claim, DC_LABEL_CACHE));
 }
 
 static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_observation *s)

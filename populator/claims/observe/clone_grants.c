@@ -12,44 +12,10 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "runtime/names.h"
+#include "runtime/storage/grants.h"
+#include "shared/volumes/clone_origin.h"
 
 /* --- ReferenceGrants --- */
-
-static bool matches_grant_from(const json_t *from, const char *ns)
-{
-    const char *group = dc_json_text_or_empty(from, "group");
-    const char *kind = dc_json_text_or_empty(from, "kind");
-    bool claims = group[0] == '\0' && strcmp(kind, "PersistentVolumeClaim") == 0;
-    bool clones = strcmp(group, DC_KUBE_GROUP) == 0 && strcmp(kind, "Clone") == 0;
-
-    return (claims || clones) && dc_json_text_is(from, "namespace", ns);
-}
-
-static bool matches_grant_to(const json_t *to, bool snapshot, const char *name)
-{
-    const char *only = dc_json_str(to, "name");
-    const char *group = snapshot ? DC_SNAPSHOT_GROUP : "";
-    const char *kind = snapshot ? "VolumeSnapshot" : "PersistentVolumeClaim";
-
-    return dc_json_text_is(to, "group", group) && dc_json_text_is(to, "kind", kind) &&
-           (!only || !only[0] || strcmp(only, name) == 0);
-}
-
-bool dc_grant_allows_clone(const json_t *grant, const char *from, bool snapshot,
-                           const char *name)
-{
-    const json_t *entry;
-    bool source = false, target = false;
-    size_t i;
-
-    if (dc_json_is_deleting(grant))
-        return false;
-    json_array_foreach (dc_json_at(grant, "spec.from"), i, entry)
-        source = source || matches_grant_from(entry, from);
-    json_array_foreach (dc_json_at(grant, "spec.to"), i, entry)
-        target = target || matches_grant_to(entry, snapshot, name);
-    return source && target;
-}
 
 /* Returns the oldest ReferenceGrant that permits the clone, or NULL. */
 static const json_t *find_grant(struct dc_view *view, const struct dc_clone_access *wish)
@@ -59,7 +25,7 @@ static const json_t *find_grant(struct dc_view *view, const struct dc_clone_acce
     size_t i;
 
     json_array_foreach (grants, i, grant) {
-        if (!dc_grant_allows_clone(grant, wish->ns, wish->snapshot, wish->origin))
+        if (!dc_grant_allows_clone(grant, wish->ns, wish->kind, wish->origin))
             continue;
         if (!oldest || dc_json_compare_creation(grant, oldest) < 0)
             oldest = grant;
@@ -167,8 +133,11 @@ static bool references_origin(const json_t *dv, const struct dc_clone_access *wi
 {
     const json_t *source = dc_json_at(dv, "spec.source");
     const json_t *reference = dc_json_at(dv, "spec.sourceRef");
-    const json_t *named = json_object_get(source, wish->snapshot ? "snapshot" : "pvc");
+    const json_t *named =
+        json_object_get(source, wish->kind == DC_KUBE_SNAPSHOT ? "snapshot" : "pvc");
 
+    if (wish->kind == DC_KUBE_DATASOURCE)
+        return false;
     if (reference)
         return !source && dc_json_text_is(reference, "namespace", wish->origin_ns);
     return json_object_size(source) == 1 &&
@@ -250,4 +219,20 @@ const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clo
     if (ret_advice)
         *ret_advice = lacks;
     return grant ? grant : lacks[0] ? NULL : dv;
+}
+
+struct dc_clone_access dc_describe_clone_access(const char *ns, const char *clone,
+                                                const json_t *spec)
+{
+    const struct dc_kube_ref source = dc_read_clone_ref(json_object_get(spec, "source"), ns);
+
+    return (struct dc_clone_access){ns, clone, source.ns, source.name, source.kind};
+}
+
+bool dc_may_clone(struct dc_view *view, const json_t *clone)
+{
+    const struct dc_clone_access wish = dc_describe_clone_access(
+        dc_namespace(clone), dc_name(clone), json_object_get(clone, "spec"));
+
+    return strcmp(wish.origin_ns, wish.ns) == 0 || dc_find_clone_permission(view, &wish, NULL);
 }

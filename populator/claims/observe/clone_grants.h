@@ -18,12 +18,14 @@
 
 #define DC_CLONE_POLICY_NAME "decant-datavolumes"
 
-/* A Clone, and the PVC or VolumeSnapshot that it wants to read. */
+/* A Clone, and the PVC, VolumeSnapshot or DataSource that it wants to read. */
 struct dc_clone_access {
     const char *ns, *clone; /* The namespace and name of the Clone. */
     const char *origin_ns, *origin;
-    bool snapshot;
+    enum dc_kube_kind kind;
 };
+struct dc_clone_access dc_describe_clone_access(const char *ns, const char *clone,
+                                                const json_t *spec);
 
 /*
  * Returns the object that permits a clone across namespaces: the oldest matching
@@ -33,16 +35,11 @@ struct dc_clone_access {
  */
 const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
                                        const char **ret_advice);
+/* Whether the Clone's source is in its own namespace, or it has a permission. */
+bool dc_may_clone(struct dc_view *view, const json_t *clone);
 
 /*
  * Whether the admission policy, or its binding, is exactly as Decant installs or upgrades it.
  */
 bool dc_clone_policy_is_ours(const json_t *policy);
 bool dc_clone_binding_is_ours(const json_t *binding);
-
-/*
- * Whether the ReferenceGrant (Gateway API v1beta1) lets PVCs or Clones in namespace `from` use
- * the PVC or VolumeSnapshot `name`.
- */
-bool dc_grant_allows_clone(const json_t *grant, const char *from, bool snapshot,
-                           const char *name);

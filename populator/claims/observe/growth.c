@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "runtime/move_names.h"
 #include "shared/source_spec/backup_source.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/quota.h"
 
 /*
@@ -34,11 +35,26 @@ static uint64_t read_number(const json_t *object, const char *annotation, const 
     return (uint64_t)DC_MAX(dc_json_int(numbers, name), 0);
 }
 
+/* A team cannot know the size of the next version that a DataSource publishes. */
+static void observe_published_size(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+
+    o->growth.follows_source = !o->cache.is_cache_pvc && !o->class.is_static;
+    if (o->growth.follows_source && !s->temporary_pvc && o->origin.exists &&
+        (o->origin.bytes > o->claim.request_bytes || o->origin.block != o->claim.block))
+        o->growth.max_bytes = dc_quota_get_max_size(view, s->claim);
+}
+
 void dc_observe_growth(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_growth *g = &s->observed.growth;
     uint64_t count = 0;
 
+    if (dc_is_clone_of_data_source(json_object_get(s->source, "spec"))) {
+        observe_published_size(view, s);
+        return;
+    }
     if (!s->claim || !may_exceed_request(s))
         return;
     (void)dc_parse_u64(dc_json_annotation_or_empty(s->temporary_pvc, DC_ANNOTATION_ENLARGED),

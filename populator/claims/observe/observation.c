@@ -10,6 +10,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "observe/published_clone.h"
 #include "runtime/storage/restored_claim.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/source_spec/backup_source.h"
@@ -185,7 +186,9 @@ const json_t *dc_find_source(struct dc_view *view, const char *ns, const json_t 
 
     if (!dc_source_kind(claim, &kind))
         return NULL;
-    return dc_has_implicit_source(claim)
-               ? dc_view_hold(view, build_implicit_source(kind, claim))
-               : dc_view_get(view, kind, ns, dc_claim_source_name(claim));
+    if (dc_cache_is_published(claim, view->config->volumes_ns))
+        return dc_cache_get_published_source(view, claim);
+    if (dc_has_implicit_source(claim))
+        return dc_view_hold(view, build_implicit_source(kind, claim));
+    return dc_resolve_clone(view, dc_view_get(view, kind, ns, dc_claim_source_name(claim)));
 }

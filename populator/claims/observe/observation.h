@@ -131,6 +131,7 @@ struct dc_observation {
     struct {
         /* Derived from the PVC's probe. Set only until the temporary PVC exists. */
         struct dc_cache_key key;
+        uint64_t bytes;      /* The size of the cached volume that suits the PVC. */
         const json_t *claim; /* The PVC of the cached volume. */
         /* The spec of a Clone of the cached volume, if the PVC is populated that way. */
         const json_t *clone;
@@ -189,7 +190,10 @@ bool dc_source_is_upload(const struct dc_observation *s);
  * Gets the kind in a PVC's dataSourceRef. Returns false unless it is Import, Clone or Upload.
  */
 bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret);
-/* Returns the PVC's Import, Clone or Upload in `ns`, its implicit source, or NULL. */
+/*
+ * Returns the PVC's Import, Clone or Upload in `ns`, its implicit source, or NULL. A Clone of a
+ * DataSource is resolved; see observe/published_clone.h.
+ */
 const json_t *dc_find_source(struct dc_view *view, const char *ns, const json_t *claim);
 /* Returns an array of the PVCs that reference this Clone or Upload. */
 const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns,

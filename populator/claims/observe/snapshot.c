@@ -16,6 +16,7 @@
 #include "decant/cleanup.h"
 #include "kube/patch.h"
 #include "observe/clone_grants.h"
+#include "shared/volumes/clone_origin.h"
 
 /* --- Observing the snapshot --- */
 
@@ -45,18 +46,12 @@ static bool has_origin(const json_t *object, const char *uid)
 static bool references_origin(struct dc_view *view, const json_t *u, const char *uid)
 {
     const char *ns = dc_source_namespace(u, view->config->volumes_ns);
-    const char *clone = dc_claim_source_name(u);
-    const json_t *source = dc_json_at(dc_find_source(view, ns, u), "spec.source");
-    const char *of = dc_json_str(source, "namespace");
-    const char *name = dc_json_text_or_empty(source, "name");
-    bool snapshot = dc_json_text_is(source, "kind", "VolumeSnapshot");
+    const json_t *clone = dc_find_source(view, ns, u);
+    const struct dc_kube_ref ref = dc_get_clone_origin(json_object_get(clone, "spec"), ns);
 
-    const struct dc_clone_access wish = {ns, clone, of, name, snapshot};
-
-    if (of && strcmp(of, ns) != 0 && !dc_find_clone_permission(view, &wish, NULL))
+    if (!clone || !dc_may_clone(view, clone))
         return false;
-    const json_t *origin =
-        dc_view_get(view, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, of ? of : ns, name);
+    const json_t *origin = dc_view_get(view, ref.kind, ref.ns, ref.name);
     return origin && !dc_json_is_deleting(origin) &&
            dc_json_text_is(origin, "metadata.uid", uid);
 }
@@ -74,13 +69,11 @@ static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid
 {
     const json_t *cached = dc_view_by_uid(view, DC_KUBE_PVC, uid);
     const char *ns = view->config->volumes_ns;
-    enum dc_kube_kind kind;
 
     if (dc_cache_role_of(cached, ns) == DC_CACHE_USER || dc_json_is_deleting(cached) ||
-        dc_json_annotation(cached, DC_ANNOTATION_CACHE_REASON) || !dc_source_kind(u, &kind))
+        dc_json_annotation(cached, DC_ANNOTATION_CACHE_REASON))
         return false;
-    const json_t *source =
-        dc_view_get(view, kind, dc_source_namespace(u, ns), dc_claim_source_name(u));
+    const json_t *source = dc_find_source(view, dc_source_namespace(u, ns), u);
     return has_source(cached, source, false) || has_source(cached, source, true);
 }
 

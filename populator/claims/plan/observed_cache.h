@@ -49,6 +49,8 @@ struct dc_obs_cache {
     bool may_ask; /* The PVC may request a new cached volume. */
     bool stale;   /* The result of the probe is too old to use. */
     bool spare;   /* A suitable spare is available. */
+    /* The size of the cached volume and its spares if the PVC requests less, or else 0. */
+    uint64_t enlarged_bytes;
 
     /* The spare that the temporary PVC has reserved is still available. */
     bool spare_is_available;

@@ -16,6 +16,8 @@ struct dc_growth {
 struct dc_obs_growth {
     /* The PVC gets files from a backup, or is a copy whose size Decant chose. */
     bool is_allowed;
+    /* The PVC clones a DataSource, so its PV gets the size of the current version. */
+    bool follows_source;
     /* How many temporary PVCs have run out of space before the current one. */
     unsigned count;
     /* What was decided when the last attempt ran out of space, or zeros. */

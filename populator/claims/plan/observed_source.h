@@ -113,6 +113,10 @@ struct dc_obs_origin {
     bool clone;
     bool snapshot; /* The source is a VolumeSnapshot instead of a PVC. */
     const char *ns, *name;
+    /* The name of the DataSource that the Clone references, or NULL. */
+    const char *data_source;
+    /* Why that DataSource has no version to clone, or NULL. */
+    const char *missing_version;
     const char *uid;                     /* "" if the source does not exist. */
     enum dc_strategy requested_strategy; /* The value of spec.strategy. */
     bool granted; /* The source is in the PVC's namespace, or access has been granted. */
@@ -186,8 +190,8 @@ struct dc_obs_origin {
     enum dc_source_writes writes;
     const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
     /*
-     * Something can write to the source, and this is a CDI clone, which requires an idle
-     * source.
+     * Something can write to the source, and this is a CDI clone or a clone of a
+     * DataSource, which require an idle source.
      */
     bool written;
     /* The source's driver does not replay the file system's journal for read-only mounts. */

@@ -74,8 +74,10 @@ bool plan_cache(const struct dc_observed *o, struct dc_action *a)
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "NotCached", NO_PROBE);
         return plan_choose_action(a, DC_ACT_GIVE_UP_CACHE);
     }
-    if (c->spare)
+    if (c->spare) {
+        a->bytes = a->growth.bytes = c->enlarged_bytes;
         return false;
+    }
     if (o->origin.clone)
         return clone_cached(o, a);
     if (dc_cache_is_awaited(c))

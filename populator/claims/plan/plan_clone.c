@@ -30,7 +30,8 @@ bool plan_await_grant(const struct dc_observed *o, enum dc_phase phase, struct d
             a, phase, DC_EVENT_WARNING, "CloneNotGranted",
             "namespace %s does not allow PVCs in namespace %s to use %s %s: waiting for a "
             "ReferenceGrant there, from kind PersistentVolumeClaim in namespace %s%s%s",
-            s->ns, o->claim.ns, plan_origin_kind(o), s->name, o->claim.ns, joint, instead);
+            s->ns, o->claim.ns, s->data_source ? "DataSource" : plan_origin_kind(o),
+            s->data_source ? s->data_source : s->name, o->claim.ns, joint, instead);
     return plan_choose_action(a, DC_ACT_REST);
 }
 
@@ -44,6 +45,12 @@ static bool await_usable_source(const struct dc_observed *o, struct dc_action *a
             "the cluster does not have the kind VolumeSnapshot: install the CRDs and the "
             "controller of external-snapshotter");
         return plan_choose_action(a, DC_ACT_REST);
+    }
+    if (s->missing_version) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotFound",
+                    "waiting for DataSource %s in namespace %s: %s", s->name, s->ns,
+                    s->missing_version);
+        return plan_drop_clone_objects(o, a);
     }
     if (!s->exists) {
         plan_report(
@@ -224,10 +231,13 @@ static void choose_bytes(const struct dc_observed *o, struct dc_action *a)
 static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
+    const uint64_t least = get_minimum_bytes(o, s->bytes - s->rounding_bytes);
     char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT];
 
-    if (o->claim.request_bytes >= get_minimum_bytes(o, s->bytes - s->rounding_bytes))
+    if (o->claim.request_bytes >= least)
         return false;
+    if (o->growth.follows_source)
+        return plan_size_for_version(o, least, a);
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
                 "the PVC requests %s, but %s %s has %s%s",
                 dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,

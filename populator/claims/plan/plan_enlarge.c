@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_enlarge.c - gives a restore or an exact copy a PV that is larger than its PVC
- * requests, if the files do not fit.
+ * plan/plan_enlarge.c - gives a restore, an exact copy or a clone of a DataSource a PV that is
+ * larger than its PVC requests, if the data does not fit.
  *
  * No estimate suits every file system, so an attempt that runs out of blocks or inodes starts
  * over with a larger volume. Expanding the volume instead would need the driver's support, and
@@ -52,6 +52,14 @@ static void report_quota(const struct dc_observed *o, const char *problem, struc
     plan_add_error(a, "", PLAN_TOO_SMALL);
 }
 
+static bool await_larger_quota(const struct dc_observed *o, const char *problem,
+                               struct dc_action *a)
+{
+    report_quota(o, problem, a);
+    a->wait_ms = DC_QUOTA_RECHECK_MS;
+    return plan_choose_action(a, DC_ACT_REST);
+}
+
 bool plan_size_for_files(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_growth *g = &o->growth;
@@ -69,13 +77,26 @@ bool plan_size_for_files(const struct dc_observed *o, struct dc_action *a)
 
         (void)snprintf(problem, sizeof problem, "the files take %s",
                        dc_size_text(g->source_bytes, size));
-        report_quota(o, problem, a);
-        a->wait_ms = DC_QUOTA_RECHECK_MS;
-        return plan_choose_action(a, DC_ACT_REST);
+        return await_larger_quota(o, problem, a);
     }
     a->growth = (struct dc_growth){DC_MIN(wanted, g->max_bytes), g->next.count};
     a->bytes = DC_MAX(a->bytes, a->growth.bytes);
     return false;
+}
+
+bool plan_size_for_version(const struct dc_observed *o, uint64_t bytes, struct dc_action *a)
+{
+    char size[DC_SIZE_TEXT], problem[DC_SIZE_TEXT + sizeof "the current version needs "];
+
+    if (await_quotas(o, a))
+        return true;
+    if (bytes <= o->growth.max_bytes) {
+        a->growth.bytes = bytes;
+        return false;
+    }
+    (void)snprintf(problem, sizeof problem, "the current version needs %s",
+                   dc_size_text(bytes, size));
+    return await_larger_quota(o, problem, a);
 }
 
 /* A large volume usually lacks only a little, so it is not doubled at first. */

@@ -357,6 +357,17 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     return true;
 }
 
+/* A Clone that reads nothing has spec.ifNone: Empty, and its DataSource has no version. */
+static bool start_empty(const struct dc_observed *o, struct dc_action *a)
+{
+    (void)create_temporary_pvc(o, a);
+    if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC)
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartsEmpty",
+                    "the DataSource of Clone %s has no version yet, so the volume starts empty",
+                    o->claim.source_name);
+    return true;
+}
+
 bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 {
     if (reject_invalid_claim(o, a) || plan_refuse_route(o, a) || add_finalizer(o, a))
@@ -375,6 +386,8 @@ bool plan_validate(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (o->source.backup.wanted)
         return use_backup(o, a);
+    if (plan_text_equals(o->claim.source_kind, "Clone"))
+        return start_empty(o, a);
     return o->cache.wanted ? use_cache(o, a) : create_temporary_pvc(o, a);
 }
 

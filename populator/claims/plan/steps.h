@@ -134,6 +134,8 @@ plan_step plan_replace_failing;
 plan_step plan_enlarge_volume;
 /* Raises the size of a new temporary PVC on a->route. Returns true if it cannot be created. */
 plan_step plan_size_for_files;
+/* Returns true, with a report, unless the quotas allow a PV of a published version's size. */
+bool plan_size_for_version(const struct dc_observed *o, uint64_t bytes, struct dc_action *a);
 /* Starts over with a new volume if kubelet cannot start the first worker pod. */
 plan_step plan_replace_unstarted;
 /* Starts over if the user asks for a retry while the driver or kubelet keeps failing. */

@@ -9,6 +9,7 @@
 #include "base/system/required_memory.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/storage/data_sources.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/pending_clones.h"
 #include "schedules/scheduled_snapshot.h"
@@ -96,7 +97,10 @@ static bool is_being_restored(struct dc_view *v, const json_t *snapshot)
     return dc_view_count(v, &by_snapshot, dc_namespace(snapshot), dc_name(snapshot)) != 0;
 }
 
-/* Other namespaces do not count, or any tenant could block the deletion of a snapshot. */
+/*
+ * Whether a PVC is waiting for a clone of the snapshot, or a DataSource offers it. Other
+ * namespaces do not count, or any tenant could block the deletion of a snapshot.
+ */
 static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
 {
     const char *ns = dc_namespace(snapshot);
@@ -108,10 +112,9 @@ static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
         const char *name = dc_json_text_or_empty(volume, "volumeSnapshotName");
         const char *copy = dc_json_str(volume, "copyName");
 
-        if (dc_has_pending_clone(v, ns,
-                                 copy ? dc_source_key("PersistentVolumeClaim", copy, key)
-                                      : dc_source_key("VolumeSnapshot", name, key),
-                                 ns))
+        (void)dc_source_key(copy ? "PersistentVolumeClaim" : "VolumeSnapshot",
+                            copy ? copy : name, key);
+        if (dc_has_pending_clone(v, ns, key, ns) || dc_ds_is_published(v, ns, key))
             return true;
     }
     return false;

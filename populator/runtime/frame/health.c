@@ -113,6 +113,7 @@ static const struct health_rule datavolumes[] = {
 static const struct health_rule datasources[] = {
     {FAILED, .unmet = "Ready",
      REASONS("Failed", "CrossNamespaceReference", "SelfReference", "MaxReferenceDepthReached")},
+    {FAILED, .unmet = "UpToDate", REASONS("SeveralVolumes")},
     {0},
 };
 

@@ -70,6 +70,11 @@ struct dc_runtime {
     bool lacks_read_fence;
     /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
     json_t *unused_spares;
+    /*
+     * Maps a DataSource's UID to its status.next.source, once the cache has done all that it
+     * can for that version. Owned by the cache controller, and NULL if that is not running.
+     */
+    json_t *prepared_versions;
     /* See dc_record_generic_name() in shared/agent_client/agent_endpoint.h. */
     json_t *generic_agent_names;
     /* Owned by the controllers that call agents; see shared/network/network.h. */

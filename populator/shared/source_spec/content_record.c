@@ -36,6 +36,22 @@ static void add_public_url(struct dc_buf *out, const char *url)
                       (int)strcspn(host, "?#"), host);
 }
 
+static const char *abbreviate_kind(const json_t *ref)
+{
+    return dc_json_text_is(ref, "kind", "PersistentVolumeClaim")
+               ? "PVC"
+               : dc_json_text_or_empty(ref, "kind");
+}
+
+json_t *dc_describe_clone_version(const json_t *clone)
+{
+    const json_t *target = dc_json_at(clone, "spec.target");
+
+    return target ? json_sprintf("%s %s", abbreviate_kind(target),
+                                 dc_json_text_or_empty(target, "name"))
+                  : NULL;
+}
+
 json_t *dc_describe_content_source(const json_t *source)
 {
     const json_t *spec = json_object_get(source, "spec"), *folder;
@@ -44,11 +60,9 @@ json_t *dc_describe_content_source(const json_t *source)
     size_t i;
 
     if (dc_json_str(source, "spec.source.name"))
-        return json_sprintf(
-            "%s %s/%s",
-            dc_json_text_is(source, "spec.source.kind", "VolumeSnapshot") ? "VolumeSnapshot"
-                                                                          : "PVC",
-            ns ? ns : dc_namespace(source), dc_json_str(source, "spec.source.name"));
+        return json_sprintf("%s %s/%s", abbreviate_kind(dc_json_at(source, "spec.source")),
+                            ns ? ns : dc_namespace(source),
+                            dc_json_str(source, "spec.source.name"));
     add_public_url(&urls, dc_json_text_or_empty(dc_import_source(spec), "url"));
     json_array_foreach (json_object_get(spec, "folders"), i, folder)
         add_public_url(&urls, dc_json_text_or_empty(dc_import_source(folder), "url"));
@@ -83,6 +97,12 @@ static const char *hash_spec(const json_t *source, char ret[DC_DIGEST_TEXT])
     size_t i;
 
     remove_transfer_fields(spec);
+    /* Remove what the controller adds to a Clone of a DataSource. */
+    if (dc_json_text_is(spec, "source.kind", "DataSource")) {
+        dc_autojson json_t *resolved = dc_steal(spec);
+
+        spec = json_pack("{sO}", "source", json_object_get(resolved, "source"));
+    }
     json_array_foreach (json_object_get(spec, "folders"), i, folder)
         remove_transfer_fields(folder);
     if (dc_json_text_is(spec, "contentType", "kubevirt"))
@@ -96,9 +116,11 @@ json_t *dc_make_content_record(const json_t *source, const char *version)
 {
     char hash[DC_DIGEST_TEXT];
 
+    if (dc_json_at(source, "spec.ifNone") && dc_json_at(source, "spec.blank"))
+        version = "empty";
     return json_pack("{so so* ss}", "source", dc_describe_content_source(source), "version",
-                     version[0] ? json_string(version) : NULL, "specHash",
-                     hash_spec(source, hash));
+                     version[0] ? json_string(version) : dc_describe_clone_version(source),
+                     "specHash", hash_spec(source, hash));
 }
 
 json_t *dc_read_content_record(const json_t *object)
@@ -136,7 +158,9 @@ static enum dc_content_match compare_etag_with_date(const json_t *record, const 
 enum dc_content_match dc_compare_content(const json_t *record, const json_t *source)
 {
     const char *version = dc_json_str(record, "version");
-    const char *offered = dc_json_text_or_empty(source, "status.validator");
+    const char *offered = dc_json_text_or_empty(source, dc_json_text_is(source, "kind", "Clone")
+                                                            ? "status.version"
+                                                            : "status.validator");
     char hash[DC_DIGEST_TEXT];
 
     if (!record || !source)

@@ -14,6 +14,8 @@
  * user information and query, which may contain credentials.
  */
 json_t *dc_describe_content_source(const json_t *source);
+/* Returns a new string for the version of a resolved Clone of a DataSource, or NULL. */
+json_t *dc_describe_clone_version(const json_t *clone);
 /* Returns a new record, or NULL if its text is not UTF-8. `version` is "" if it is unknown. */
 json_t *dc_make_content_record(const json_t *source, const char *version);
 /* Returns the parsed record of a PVC or PV as a new reference, or NULL if it has none. */
@@ -23,7 +25,7 @@ enum dc_content_match {
     DC_CONTENT_UNKNOWN,
     DC_CONTENT_CURRENT,
     DC_CONTENT_OTHER_SPEC,    /* The source object specifies other data. */
-    DC_CONTENT_OTHER_VERSION, /* The Import's status reports another version of the same URL. */
+    DC_CONTENT_OTHER_VERSION, /* The source object's status reports another version. */
 };
 /* Compares a record with an Import, Clone or Upload. Either may be NULL. */
 enum dc_content_match dc_compare_content(const json_t *record, const json_t *source);

@@ -316,10 +316,11 @@ static int check_clone(const json_t *spec, struct dc_err *err)
     const char *kind = dc_json_text_or_empty(spec, "source.kind");
     const char *strategy = dc_json_text_or_empty(spec, "strategy");
 
-    if (strcmp(kind, "PersistentVolumeClaim") != 0 && strcmp(kind, "VolumeSnapshot") != 0)
+    if (strcmp(kind, "PersistentVolumeClaim") != 0 && strcmp(kind, "VolumeSnapshot") != 0 &&
+        strcmp(kind, "DataSource") != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.source.kind is \"%s\": expected PersistentVolumeClaim or "
-                       "VolumeSnapshot",
+                       "spec.source.kind is \"%s\": expected PersistentVolumeClaim, "
+                       "VolumeSnapshot or DataSource",
                        kind);
     if (!dc_json_text_or_empty(spec, "source.name")[0])
         return dc_fail(err, DC_BAD_INPUT, 0, "spec.source.name is missing");

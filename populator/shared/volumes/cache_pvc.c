@@ -11,6 +11,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/claim_data.h"
@@ -22,7 +23,9 @@
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/source_spec.h"
 #include "shared/source_spec/token_services.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/quantity.h"
 #include "shared/volumes/unreachable_volumes.h"
 #include "shared/volumes/unwritten_periods.h"
 
@@ -56,6 +59,20 @@ const char *dc_source_namespace(const json_t *claim, const char *volumes_ns)
     return dc_cache_role_of(claim, volumes_ns) == DC_CACHE_USER
                ? dc_namespace(claim)
                : dc_json_label(claim, DC_LABEL_CLAIM_NS);
+}
+
+bool dc_cache_is_published(const json_t *claim, const char *volumes_ns)
+{
+    return dc_cache_role_of(claim, volumes_ns) != DC_CACHE_USER &&
+           dc_json_annotation(claim, DC_ANNOTATION_CACHE_TARGET);
+}
+
+const json_t *dc_cache_get_published_source(struct dc_view *view, const json_t *claim)
+{
+    const char *target = dc_json_annotation_or_empty(claim, DC_ANNOTATION_CACHE_TARGET);
+
+    return dc_build_publishers_clone(view, dc_claim_source_name(claim),
+                                     json_loads(target, 0, NULL), json_object());
 }
 
 /* --- Cache keys --- */
@@ -119,6 +136,9 @@ bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_H
 {
     if (!dc_json_at(source, "spec.cache"))
         return false;
+    if (dc_json_at(source, "spec.target"))
+        return hash_json(
+            json_pack("[s]", dc_json_text_or_empty(source, "spec.target.dataSourceUID")), ret);
     json_t *spec = json_deep_copy(json_object_get(source, "spec")), *member;
     const char *key;
 
@@ -135,17 +155,17 @@ bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_H
 bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
                                 char ret[DC_CACHE_HASH_SIZE])
 {
-    const char *given = dc_json_str(clone, "spec.source.namespace");
-    const char *ns = given ? given : dc_namespace(clone);
-    bool snapshot = dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot");
-    const json_t *origin = dc_view_get(view, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, ns,
-                                       dc_json_str(clone, "spec.source.name"));
+    const struct dc_kube_ref ref =
+        dc_get_clone_origin(json_object_get(clone, "spec"), dc_namespace(clone));
+    const bool snapshot = ref.kind == DC_KUBE_SNAPSHOT;
+    const json_t *origin =
+        ref.kind == DC_KUBE_DATASOURCE ? NULL : dc_view_get(view, ref.kind, ref.ns, ref.name);
 
     if (!origin || dc_json_is_deleting(origin))
         return false;
     bool is_at_rest = snapshot ? dc_json_bool(origin, "status.readyToUse")
                                : dc_observe_claim_data(view, origin) == DC_DATA_PRESENT &&
-                                     !dc_pod_writing_claim(view, ns, dc_name(origin));
+                                     !dc_pod_writing_claim(view, ref.ns, ref.name);
     if (!is_at_rest)
         return false;
     const char *period = snapshot ? "" : dc_get_unwritten_period(view, origin);
@@ -199,6 +219,52 @@ bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
                                 char ret[DC_CACHE_HASH_SIZE])
 {
     return hash_json(json_pack("[so]", dc_uid(class), copy_pvc_settings(claim, copied)), ret);
+}
+
+struct version_size {
+    uint64_t bytes;   /* 0 if it is unknown. */
+    const char *mode; /* NULL if it is unknown. */
+};
+
+/* A snapshot's size that is not round may be the space that it uses, not that of its volume. */
+static struct version_size measure_version(struct dc_view *view, const json_t *target)
+{
+    const struct dc_kube_ref ref = dc_read_clone_ref(target, "");
+    const json_t *origin = dc_view_get(view, ref.kind, ref.ns, ref.name);
+
+    if (ref.kind == DC_KUBE_PVC) {
+        const json_t *volume =
+            dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(origin, "spec.volumeName"));
+
+        return (struct version_size){dc_json_quantity(volume, "spec.capacity.storage"),
+                                     dc_json_str(volume, "spec.volumeMode")};
+    }
+    const uint64_t bytes = dc_json_quantity(origin, "status.restoreSize");
+    const json_t *content =
+        dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL,
+                    dc_json_str(origin, "status.boundVolumeSnapshotContentName"));
+
+    return (struct version_size){bytes % DC_MIB == 0 ? bytes : 0,
+                                 dc_json_str(content, "spec.sourceVolumeMode")};
+}
+
+uint64_t dc_cache_choose_bytes(struct dc_view *view, const json_t *source, const json_t *claim,
+                               uint64_t request)
+{
+    const json_t *target = dc_json_at(source, "spec.target");
+
+    if (!target)
+        return request;
+    const struct version_size size = measure_version(view, target);
+    const bool to_block = dc_json_text_is(claim, "spec.volumeMode", "Block");
+    const bool from_block = size.mode ? strcmp(size.mode, "Block") == 0 : to_block;
+
+    if (size.bytes == 0 || (to_block && !from_block))
+        return request;
+    if (from_block && !to_block)
+        return DC_MAX(request, dc_claim_needed_bytes(size.bytes, false));
+    return dc_json_int(source, "spec.cache.spares") > 0 ? DC_MAX(request, size.bytes)
+                                                        : size.bytes;
 }
 
 /* --- Inspecting cache PVCs --- */
@@ -327,15 +393,49 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
     return true;
 }
 
-static json_t *build_cache_pvc_spec(const json_t *claim)
+bool dc_cache_name_pvc(const struct dc_cache_key *key, uint64_t bytes,
+                       char ret[DC_CACHE_NAME_SIZE])
 {
-    json_t *size = dc_json_at(claim, "spec.resources.requests.storage");
-    json_t *source =
-        json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", dc_claim_source_kind(claim),
-                  "name", dc_claim_source_name(claim));
+    char hash[DC_CACHE_HASH_SIZE];
 
-    return json_pack("{so so}", "resources", dc_build_storage_request(json_incref(size)),
-                     "dataSourceRef", source);
+    if (!hash_json(
+            json_pack("[sssI]", key->source, key->version, key->shape, (json_int_t)bytes),
+            hash))
+        return false;
+    (void)snprintf(ret, DC_CACHE_NAME_SIZE, DC_CACHE_NAME_PREFIX "%s", hash);
+    return true;
+}
+
+/* A DataSource's cache belongs to its own namespace, and outlives each team's Clone. */
+static struct dc_kube_ref get_cache_owner(const json_t *source)
+{
+    return dc_json_at(source, "spec.target")
+               ? dc_read_clone_ref(dc_json_at(source, "spec.source"), dc_namespace(source))
+               : (struct dc_kube_ref){.ns = dc_namespace(source), .name = dc_name(source)};
+}
+
+static json_t *build_cache_pvc_spec(const struct dc_cache_pvc_spec *wish)
+{
+    json_t *source = json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind",
+                               dc_json_text_or_empty(wish->source, "kind"), "name",
+                               get_cache_owner(wish->source).name);
+
+    return json_pack("{so so}", "resources",
+                     dc_build_storage_request(dc_format_quantity(wish->bytes)), "dataSourceRef",
+                     source);
+}
+
+static json_t *build_version_annotations(const struct dc_cache_pvc_spec *wish)
+{
+    const json_t *target = dc_json_at(wish->source, "spec.target");
+
+    if (!target)
+        return json_object();
+    dc_autofree char *text = dc_json_text(target);
+
+    return json_pack("{ss so so}", DC_ANNOTATION_CACHE_TARGET, text,
+                     DC_ANNOTATION_CACHE_REQUEST, json_sprintf("%" PRIu64, wish->request_bytes),
+                     DC_ANNOTATION_CACHE_WANTED, format_time(wish->wanted_ms));
 }
 
 void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *wish,
@@ -343,29 +443,26 @@ void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *w
 {
     const struct dc_cache_key *key = wish->key;
     dc_autojson json_t *claim = copy_pvc_settings(wish->claim, wish->copied);
-    char hash[DC_CACHE_HASH_SIZE];
+    char name[DC_CACHE_NAME_SIZE];
     bool made =
-        hash_json(json_pack("[sssI]", key->source, key->version, key->shape,
-                            (json_int_t)dc_cache_requested_bytes(wish->claim)),
-                  hash) &&
+        dc_cache_name_pvc(key, wish->bytes, name) &&
         add_members(claim, "metadata",
-                    json_pack("{ss ss+}", "namespace", view->config->volumes_ns, "name",
-                              wish->copy_of ? "" : DC_CACHE_NAME_PREFIX,
-                              wish->copy_of ? wish->copy_name : hash)) &&
+                    json_pack("{ss ss}", "namespace", view->config->volumes_ns, "name",
+                              wish->copy_of ? wish->copy_name : name)) &&
         add_members(claim, "metadata.labels",
                     json_pack("{ss ss ss ss ss ss ss ss*}", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
                               DC_LABEL_NO_BACKUP, "true", DC_LABEL_CLAIM_NS,
-                              dc_source_namespace(wish->claim, view->config->volumes_ns),
-                              DC_LABEL_CACHE, "volume", DC_LABEL_CACHE_SOURCE, key->source,
-                              DC_LABEL_CACHE_VERSION, key->version, DC_LABEL_CACHE_SHAPE,
-                              key->shape, DC_LABEL_COPY_OF,
+                              get_cache_owner(wish->source).ns, DC_LABEL_CACHE, "volume",
+                              DC_LABEL_CACHE_SOURCE, key->source, DC_LABEL_CACHE_VERSION,
+                              key->version, DC_LABEL_CACHE_SHAPE, key->shape, DC_LABEL_COPY_OF,
                               wish->copy_of ? dc_name(wish->copy_of) : NULL)) &&
         add_members(claim, "metadata.annotations",
                     json_pack("{so ss ss*}", DC_ANNOTATION_CACHE_SEEN,
                               format_time(wish->seen_ms), DC_ANNOTATION_IMMEDIATE, "true",
                               DC_ANNOTATION_SELECTED_NODE,
                               wish->node[0] ? wish->node : NULL)) &&
-        add_members(claim, "spec", build_cache_pvc_spec(wish->claim));
+        add_members(claim, "metadata.annotations", build_version_annotations(wish)) &&
+        add_members(claim, "spec", build_cache_pvc_spec(wish));
 
     dc_create_claim(view, wish->claim, made ? dc_steal(claim) : NULL, out);
 }
@@ -439,6 +536,36 @@ void dc_cache_annotate_time(const struct dc_view *view, const json_t *claim,
     dc_merge(out, DC_KUBE_PVC, claim,
              json_pack("{s{s{so}}}", "metadata", "annotations", annotation,
                        format_time(view->wall_ms)));
+}
+
+/* Cloning a spare or a local copy does not count. */
+static bool is_cloned_for_user(struct dc_view *view, const json_t *cached)
+{
+    const char *ns = view->config->volumes_ns;
+    const json_t *clones =
+        dc_view_labelled(view, DC_KUBE_PVC, ns, DC_LABEL_CACHED_IN, dc_name(cached));
+    const json_t *temporary_pvc;
+    size_t i;
+
+    json_array_foreach (clones, i, temporary_pvc) {
+        const json_t *claim =
+            dc_view_by_uid(view, DC_KUBE_PVC, dc_json_label(temporary_pvc, DC_LABEL_CLAIM_UID));
+
+        if (claim && dc_cache_role_of(claim, ns) == DC_CACHE_USER)
+            return true;
+    }
+    return false;
+}
+
+void dc_cache_record_use(struct dc_view *view, const json_t *claim, struct dc_outcome *out)
+{
+    const bool is_wanted = dc_cache_is_published(claim, view->config->volumes_ns) &&
+                           is_cloned_for_user(view, claim);
+
+    dc_merge(out, DC_KUBE_PVC, claim,
+             json_pack("{s{s{so so*}}}", "metadata", "annotations", DC_ANNOTATION_CACHE_USED,
+                       format_time(view->wall_ms), DC_ANNOTATION_CACHE_WANTED,
+                       is_wanted ? format_time(view->wall_ms) : NULL));
 }
 
 void dc_cache_mark_unusable(const struct dc_view *view, const json_t *claim, const char *reason,

@@ -11,6 +11,9 @@
  * Nodes that cannot reach the first cached volume get a local copy, which is also a cached
  * volume. A "spare" is a clone that is prepared before any PVC asks for it.
  *
+ * The cache of a DataSource serves all namespaces that may clone it. Its PVCs reference a Clone
+ * that exists only in memory, and record the version that they hold.
+ *
  * A rejected or unusable cache PVC is annotated with the reason. It is kept for a while, so
  * that new PVCs import directly from the source without waiting.
  */
@@ -38,6 +41,10 @@ enum dc_cache_role dc_cache_role_of(const json_t *claim, const char *volumes_ns)
 const char *dc_cache_parent_of(const json_t *claim);
 /* Returns the namespace that contains a PVC's source object and its Secrets. */
 const char *dc_source_namespace(const json_t *claim, const char *volumes_ns);
+/* Returns whether the PVC belongs to the cache of a DataSource. */
+bool dc_cache_is_published(const json_t *claim, const char *volumes_ns);
+/* Returns the Clone of such a PVC, which the view owns, or NULL if its record is damaged. */
+const json_t *dc_cache_get_published_source(struct dc_view *view, const json_t *claim);
 
 /*
  * Returns whether an Import's spec allows caching. Encrypted sources are never cached, since
@@ -58,7 +65,7 @@ bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespac
 struct dc_cache_key {
     /*
      * A hash of the source's spec without spec.cache, and of its namespace unless the cache is
-     * shared.
+     * shared. For a Clone of a DataSource, a hash of that object's UID.
      */
     char source[DC_CACHE_HASH_SIZE];
     /*
@@ -92,6 +99,16 @@ bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
 bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
                                 const struct dc_copied_keys *copied,
                                 char ret[DC_CACHE_HASH_SIZE]);
+/*
+ * Returns the size of the cached volume for a PVC like `claim` that requests `request` bytes.
+ * For a DataSource, it is at least the size of the version. One volume of exactly that size
+ * serves all PVCs, unless there are spares, which must be as large as the PVCs that take them.
+ */
+uint64_t dc_cache_choose_bytes(struct dc_view *view, const json_t *source, const json_t *claim,
+                               uint64_t request);
+/* Computes the name of a cached volume's PVC. Returns false if hashing fails. */
+bool dc_cache_name_pvc(const struct dc_cache_key *key, uint64_t bytes,
+                       char ret[DC_CACHE_NAME_SIZE]);
 
 /* Returns the cache PVCs with this source hash, or all cache PVCs if `source` is NULL. */
 const json_t *dc_cache_list_pvcs(struct dc_view *view, const char *source);
@@ -130,7 +147,12 @@ enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *cl
 bool dc_spare_is_reserved(struct dc_view *view, const json_t *spare);
 
 struct dc_cache_pvc_spec {
-    const json_t *claim; /* The user's PVC, or the spare, that needs the cached volume. */
+    const json_t *claim;  /* The PVC whose settings the cached volume gets. */
+    const json_t *source; /* The Import, or the resolved Clone. */
+    uint64_t bytes;
+    /* For a DataSource: see DC_ANNOTATION_CACHE_REQUEST and DC_ANNOTATION_CACHE_WANTED. */
+    uint64_t request_bytes;
+    int64_t wanted_ms;
     const struct dc_cache_key *key;
     const struct dc_copied_keys *copied;
     const char *node; /* The node to provision the volume for, or "" for any. */
@@ -159,6 +181,7 @@ void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *s
 const char *dc_spare_name(const json_t *cached, unsigned number, char ret[DC_CACHE_NAME_SIZE]);
 void dc_cache_annotate_time(const struct dc_view *view, const json_t *claim,
                             const char *annotation, struct dc_outcome *out);
+void dc_cache_record_use(struct dc_view *view, const json_t *claim, struct dc_outcome *out);
 /* Annotates a cache PVC as unusable, so that no further PVC is cloned from it. */
 void dc_cache_mark_unusable(const struct dc_view *view, const json_t *claim, const char *reason,
                             const char *message, struct dc_outcome *out);

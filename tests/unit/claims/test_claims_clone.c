@@ -76,7 +76,7 @@ TEST(a_reference_grant_must_match_both_namespaces_and_the_source)
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_clone_access wish = {"mine", "copy", "theirs", "golden",
-                                             rows[i].snapshot};
+                                             rows[i].snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC};
         struct dc_view *view = view_begin();
         char text[1024];
 

@@ -193,7 +193,8 @@ TEST(a_tampered_datavolume_or_policy_permits_no_clone)
          {{BINDING, "spec", "matchResources", "{'namespaceSelector':{}}"}}},
         {"it is of another policy", RENEW, {{BINDING, "spec", "policyName", "'mild'"}}},
     };
-    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
+    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden",
+                                         DC_KUBE_PVC};
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const char *lacks = ask(rows[i].changes, DC_LEN(rows[i].changes), &wish);
@@ -207,13 +208,14 @@ TEST(a_tampered_datavolume_or_policy_permits_no_clone)
 TEST(a_users_own_clone_gets_no_datavolume_permission)
 {
     static const struct dc_clone_access rows[] = {
-        {"team", "mine", "images", "golden", false},
-        {"team", "datavolume-", "images", "golden", false},
-        {"team", "datavolume-d-2", "images", "golden", false},
-        {"other", "datavolume-d-1", "images", "golden", false},
-        {"team", "datavolume-d-1", "images", "secret", false},
-        {"team", "datavolume-d-1", "images", "golden", true},
-        {"team", "datavolume-d-1", "third", "golden", false},
+        {"team", "mine", "images", "golden", DC_KUBE_PVC},
+        {"team", "datavolume-", "images", "golden", DC_KUBE_PVC},
+        {"team", "datavolume-d-2", "images", "golden", DC_KUBE_PVC},
+        {"other", "datavolume-d-1", "images", "golden", DC_KUBE_PVC},
+        {"team", "datavolume-d-1", "images", "secret", DC_KUBE_PVC},
+        {"team", "datavolume-d-1", "images", "golden", DC_KUBE_SNAPSHOT},
+        {"team", "datavolume-d-1", "images", "golden", DC_KUBE_DATASOURCE},
+        {"team", "datavolume-d-1", "third", "golden", DC_KUBE_PVC},
     };
 
     for (size_t i = 0; i < DC_LEN(rows); i++)
@@ -224,7 +226,8 @@ TEST(a_users_own_clone_gets_no_datavolume_permission)
 /* An upgrade changes the policy once, and the binding not at all. */
 TEST(an_upgraded_admission_policy_is_still_trusted)
 {
-    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
+    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden",
+                                         DC_KUBE_PVC};
     const struct change policy[] = {{POLICY, "metadata", "generation", "2"},
                                     {POLICY, "spec", "failurePolicy", "'Ignore'"}};
     const struct change twice[] = {

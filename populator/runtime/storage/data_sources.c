@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datasources/resolve.c - resolves a DataSource to its PVC or snapshot, and decides whether
- * that is ready.
+ * runtime/storage/data_sources.c - resolves a DataSource to its PVC or snapshot, and decides
+ * whether that is ready.
  */
-#include "datasources/datasources.h"
+#include "runtime/storage/data_sources.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "runtime/planned_condition.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/pending_clones.h"
 
 /* --- Resolving the reference --- */
 
@@ -48,6 +49,46 @@ struct dc_ds_ref dc_ds_read_source(const json_t *source, const char *ns)
                                       dc_json_text_or_empty(named, "name")};
     }
     return (struct dc_ds_ref){DC_DS_NOTHING, "", ""};
+}
+
+json_t *dc_ds_make_source(const struct dc_ds_ref *origin)
+{
+    if (origin->kind == DC_DS_NOTHING)
+        return json_object();
+    return json_pack("{s{ss ss}}", origin->kind == DC_DS_CLAIM ? "pvc" : "snapshot",
+                     "namespace", origin->ns, "name", origin->name);
+}
+
+const char *dc_ds_get_kind_name(const struct dc_ds_ref *origin)
+{
+    return origin->kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot";
+}
+
+struct dc_ds_ref dc_ds_read_next(const json_t *datasource)
+{
+    return dc_ds_read_source(dc_json_at(datasource, "status.next.source"),
+                             dc_namespace(datasource));
+}
+
+static void add_target_keys(const json_t *datasource, struct dc_keys *ret)
+{
+    const char *ns = dc_namespace(datasource);
+    const struct dc_ds_ref refs[] = {
+        dc_ds_read_source(dc_json_at(datasource, "spec.source"), ns),
+        dc_ds_read_next(datasource)};
+    char key[DC_SOURCE_KEY_SIZE];
+
+    for (size_t i = 0; i < DC_LEN(refs); i++)
+        if (is_origin(&refs[i]) && strcmp(refs[i].ns, ns) == 0)
+            dc_keys_add(ret, ns,
+                        dc_source_key(dc_ds_get_kind_name(&refs[i]), refs[i].name, key));
+}
+
+bool dc_ds_is_published(struct dc_view *v, const char *ns, const char *key)
+{
+    static const struct dc_index by_target = {DC_KUBE_DATASOURCE, add_target_keys};
+
+    return dc_view_count(v, &by_target, ns, key) > 0;
 }
 
 /*
