@@ -130,7 +130,8 @@ spec:
                     How to clone. csi: the CSI driver clones the volume, which requires snapshot support, and
                     the same driver and volumeMode for both volumes. copy: Decant copies the data, from a
                     snapshot if the source is in use. The PVC's Population reports which strategy was used and
-                    why. Default: csi if possible, otherwise copy.            status:
+                    why. Default: csi if possible, otherwise copy.
+            status:
               type: object
               description: The state of a Clone of a DataSource, as reported by Decant.
               properties:
