@@ -73,6 +73,16 @@ TEST(a_volume_is_deleted_when_a_later_version_is_cached)
     assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_IDLE);
 }
 
+TEST(two_versions_of_a_data_source_are_kept_until_one_is_unwanted)
+{
+    struct dc_cache_item items[] = {make_filled("a", "s", "v1", 1), make_filled("a", "s", "v2", 2)};
+
+    items[0].is_published = items[1].is_published = true;
+    assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_IDLE);
+    items[0].unwanted = true;
+    assert_ptr_equal(make_plan(items, DC_LEN(items), 9).item, &items[0]);
+}
+
 TEST(evicts_copies_of_the_full_namespace)
 {
     struct dc_cache_item items[] = {make_filled("a", "s", "v1", 1),

@@ -134,6 +134,34 @@ TEST(cache_decisions_match_the_golden_file)
     plan_table("cache", cases, DC_LEN(cases));
 }
 
+TEST(a_larger_spare_counts_for_the_quota_with_its_own_size)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    at_ready(&o);
+    o.cache.spare = true;
+    o.cache.enlarged_bytes = DC_GIB;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_CREATE_TEMPORARY_PVC);
+    assert_int_equal(a.bytes, DC_GIB);
+    assert_int_equal(a.growth.bytes, DC_GIB);
+}
+
+TEST(a_clone_of_a_larger_version_is_marked_as_enlarged)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    at_ready(&o);
+    o.shared_snapshot.exists = o.shared_snapshot.complete = o.shared_snapshot.ready = true;
+    o.origin.bytes = o.growth.max_bytes = DC_GIB;
+    o.growth.follows_source = true;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.bytes, DC_GIB);
+    assert_int_equal(a.growth.bytes, DC_GIB);
+}
+
 /* --- After each plan --- */
 
 static enum dc_action_kind check(struct dc_cache_trouble *trouble, const struct dc_observed *o,

@@ -227,6 +227,10 @@ static void at_lock_due(struct dc_observed *o)
       (o->origin.granted = o->origin.grants_known = false)) \
     X(not_asked, clone, REST, Pending, "CloneNotGranted", \
       (o->origin.granted = false, o->origin.grant_advice = "create the DataVolume again")) \
+    X(data_source_not_granted, clone, REST, Pending, "CloneNotGranted", \
+      (o->origin.granted = false, o->origin.data_source = "prices")) \
+    X(no_version, clone, REST, Pending, "CloneSourceNotFound", \
+      (o->origin.exists = false, o->origin.missing_version = "nothing has been published yet")) \
     X(no_source, clone, REST, Pending, "CloneSourceNotFound", o->origin.exists = false) \
     X(not_bound, clone, REST, Pending, "CloneSourceNotBound", o->origin.ready = false) \
     X(unfilled, clone, REST, Pending, "CloneSourceNotBound", o->origin.unfilled = true) \
@@ -261,6 +265,12 @@ static void at_lock_due(struct dc_observed *o)
       o->origin.bytes = o->claim.request_bytes) \
     X(larger, handed, REST, Failed, "ClaimTooSmall", \
       o->origin.bytes = o->claim.request_bytes + 1) \
+    X(grown, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+      (o->origin.bytes = o->growth.max_bytes = DC_GIB, o->growth.follows_source = true)) \
+    X(grown_beyond_quota, handed, REST, Failed, "VolumeTooSmall", \
+      (o->origin.bytes = DC_GIB, o->growth.max_bytes = DC_GIB - 1, o->growth.follows_source = true)) \
+    X(grown_unknown_quota, handed, REST, Pending, "Unavailable", \
+      (o->origin.bytes = DC_GIB, o->growth.follows_source = true)) \
     X(much_larger, handed, REST, Failed, "ClaimTooSmall", o->origin.bytes = DC_GIB) \
     X(no_size, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.bytes = 0) \
     X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
