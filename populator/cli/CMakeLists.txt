@@ -16,7 +16,7 @@ file(CONFIGURE OUTPUT rbac.c @ONLY
 
 # Embed the CRDs too. The YAML parser does not support aliases, so doctor compares only the anchored original.
 file(GLOB manifests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/deploy/crds/*.yaml
-    ${PROJECT_SOURCE_DIR}/deploy/cdi/crds/*.yaml
+    ${PROJECT_SOURCE_DIR}/deploy/catalogue/crds/*.yaml ${PROJECT_SOURCE_DIR}/deploy/cdi/crds/*.yaml
     ${PROJECT_SOURCE_DIR}/deploy/vmexport/virtualmachineexports.yaml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manifests})
 set(crds "")

@@ -34,6 +34,7 @@ static void install_file(const char *path)
         install_object(object);
 }
 
+/* Installs the files that a Kustomization lists, but not the other directories. */
 static void install_folder(const char *folder)
 {
     const json_t *list = sim_documents_in(sim_text("%s/Kustomization", folder));
@@ -41,7 +42,8 @@ static void install_folder(const char *folder)
     size_t i;
 
     json_array_foreach (dc_json_at(json_array_get(list, 0), "resources"), i, name)
-        install_file(sim_text("%s/%s", folder, json_string_value(name)));
+        if (strstr(json_string_value(name), ".yaml"))
+            install_file(sim_text("%s/%s", folder, json_string_value(name)));
 }
 
 /* Installs a CRD that accepts anything except a change of spec.source. */
@@ -72,6 +74,8 @@ void sim_install(void)
     sim_create("{kind: Namespace, metadata: {name: kube-system}}");
     install_folder("deploy/rbac");
     install_folder("deploy/crds");
+    install_folder("deploy/catalogue/crds");
+    install_folder("deploy/catalogue/roles");
     install_folder("deploy/cdi/crds");
     install_folder("deploy/cdi");
     install_folder("deploy/vmexport");

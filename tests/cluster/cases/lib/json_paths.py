@@ -28,7 +28,7 @@ def load_schemas():
     schemas = {}
     for line in sys.stdin:
         schemas.update(json.loads(line) or {})
-    for file in [*(TOP / "deploy/cdi").rglob("*.yaml"), *map(pathlib.Path, sys.argv[1:])]:
+    for file in [*TOP.glob("deploy/*/crds/*.yaml"), *map(pathlib.Path, sys.argv[1:])]:
         for document in yaml.load_all(file.read_text(), yaml.CSafeLoader):
             if document and document.get("kind") == "CustomResourceDefinition":
                 for version in document["spec"]["versions"]:
