@@ -23,6 +23,10 @@ data:
     end
     -- These two kinds have no condition Reconciling.
     local ready = conditions.Ready or {}
+    -- An empty DataSource waits for a job to publish its first version, which may come in a later sync wave.
+    if obj.kind == "DataSource" and ready.reason == "NoSource" then
+      return {status = "Healthy", message = ready.message}
+    end
     if (obj.kind == "DataVolume" or obj.kind == "DataSource") and ready.status ~= "True" then
       return {status = "Progressing", message = status.phase or ready.message}
     end
