@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * velero/related_objects.c - finds the objects that a PVC, DataVolume or source depends on.
- * Field names are defined in deploy/crds.
+ * Field names are defined in deploy/crds and deploy/catalogue/crds.
  */
 #include "velero/related_objects.h"
 
@@ -124,14 +124,40 @@ static void add_import_dependencies(const json_t *import, json_t *list)
     add_source_dependencies(dc_json_at(import, "spec"), get_namespace(import), list);
 }
 
+/* The kinds that a Clone or a DataSource can reference. */
+static const struct {
+    enum dc_kube_kind kind;
+    const char *datasource_field;
+} clone_sources[] = {{DC_KUBE_PVC, "spec.source.pvc"},
+                     {DC_KUBE_SNAPSHOT, "spec.source.snapshot"},
+                     {DC_KUBE_DATASOURCE, "spec.source.dataSource"}};
+
 static void add_clone_dependencies(const json_t *clone, json_t *list)
 {
-    bool snapshot = dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot");
     const char *ns = dc_json_str(clone, "spec.source.namespace");
 
-    add_object(list, snapshot ? DC_SNAPSHOT_GROUP : "",
-               snapshot ? "volumesnapshots" : "persistentvolumeclaims",
-               ns ? ns : get_namespace(clone), dc_json_str(clone, "spec.source.name"));
+    for (size_t i = 0; i < DC_LEN(clone_sources); i++) {
+        const struct dc_kube_resource *r = dc_kube_resource(clone_sources[i].kind);
+
+        if (dc_json_text_is(clone, "spec.source.kind", r->kind))
+            add_object(list, r->group, r->plural, ns ? ns : get_namespace(clone),
+                       dc_json_str(clone, "spec.source.name"));
+    }
+}
+
+/* Skips a target in another namespace, which no Clone may use. */
+static void add_datasource_dependencies(const json_t *datasource, json_t *list)
+{
+    const char *ns = get_namespace(datasource);
+
+    for (size_t i = 0; i < DC_LEN(clone_sources); i++) {
+        const struct dc_kube_resource *r = dc_kube_resource(clone_sources[i].kind);
+        const json_t *target = dc_json_at(datasource, clone_sources[i].datasource_field);
+        const char *target_ns = dc_json_text_or_empty(target, "namespace");
+
+        if (!target_ns[0] || strcmp(target_ns, ns) == 0)
+            add_object(list, r->group, r->plural, ns, dc_json_str(target, "name"));
+    }
 }
 
 json_t *dc_velero_list_related(const json_t *object)
@@ -142,6 +168,7 @@ json_t *dc_velero_list_related(const json_t *object)
     } kinds[] = {
         {"", "PersistentVolumeClaim", add_pvc_dependencies},
         {"cdi.kubevirt.io/", "DataVolume", add_datavolume_dependencies},
+        {"cdi.kubevirt.io/", "DataSource", add_datasource_dependencies},
         {DC_KUBE_GROUP "/", "Import", add_import_dependencies},
         {DC_KUBE_GROUP "/", "Clone", add_clone_dependencies},
     };

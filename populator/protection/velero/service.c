@@ -28,7 +28,7 @@
 /* --- The list of actions --- */
 
 static const char *const with_related[] = {
-    "persistentvolumeclaims", "datavolumes.cdi.kubevirt.io",
+    "persistentvolumeclaims", "datavolumes.cdi.kubevirt.io", "datasources.cdi.kubevirt.io",
     "imports.populator.cdi.kubevirt.io", "clones.populator.cdi.kubevirt.io"};
 /*
  * Pods stay frozen while an item block is backed up, so a Clone's source is left out of the

@@ -97,6 +97,21 @@ TEST(the_related_objects_of_each_kind_are_listed)
         {OBJECT(OURS, "Clone", "k",
                 "'source':{'kind':'VolumeSnapshot','name':'g','namespace':'other'}"),
          "volumesnapshots.snapshot.storage.k8s.io other/g"},
+        {OBJECT(OURS, "Clone", "k",
+                "'source':{'kind':'DataSource','name':'g','namespace':'other'}"),
+         "datasources.cdi.kubevirt.io other/g"},
+        {OBJECT("cdi.kubevirt.io", "DataSource", "g", "'source':{'pvc':{'name':'v1'}}"),
+         "persistentvolumeclaims n/v1"},
+        {OBJECT("cdi.kubevirt.io", "DataSource", "g",
+                "'source':{'snapshot':{'name':'v1','namespace':'n'}}"),
+         "volumesnapshots.snapshot.storage.k8s.io n/v1"},
+        {OBJECT("cdi.kubevirt.io", "DataSource", "g",
+                "'source':{'dataSource':{'name':'next'}}"),
+         "datasources.cdi.kubevirt.io n/next"},
+        {OBJECT("cdi.kubevirt.io", "DataSource", "g",
+                "'source':{'pvc':{'name':'v1','namespace':'other'}}"),
+         ""},
+        {OBJECT("cdi.kubevirt.io", "DataSource", "g", "'source':{}"), ""},
     };
 
     for (size_t i = 0; i < DC_LEN(cases); i++)
