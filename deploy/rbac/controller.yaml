@@ -120,6 +120,11 @@ rules:
   - apiGroups: [cdi.kubevirt.io]
     resources: [datasources]
     verbs: [list, watch]
+  # Which of the two does, because only Decant's own DataSources get a status from this controller.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames: [datasources.cdi.kubevirt.io]
+    verbs: [get]
   # When a kind is installed, so that nobody has to keep asking. Only names and labels are kept.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
@@ -287,7 +292,6 @@ rules:
       - clones.populator.cdi.kubevirt.io
       - uploads.populator.cdi.kubevirt.io
       - datavolumes.cdi.kubevirt.io
-      - datasources.cdi.kubevirt.io
       - dataimportcrons.cdi.kubevirt.io
       - storageprofiles.cdi.kubevirt.io
       - cdiconfigs.cdi.kubevirt.io

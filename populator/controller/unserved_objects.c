@@ -28,9 +28,8 @@ enum { READING_CRDS = 1, LISTING_OBJECTS };
 /* The kinds that users create. */
 static const enum dc_kube_kind user_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_WORKLOADRESTORE, DC_KUBE_VOLUMEEXPORT,
-    DC_KUBE_VMEXPORT,         DC_KUBE_DATAVOLUME,      DC_KUBE_DATASOURCE,
-    DC_KUBE_IMPORTCRON,       DC_KUBE_IMPORTSOURCE,    DC_KUBE_UPLOADSOURCE,
-    DC_KUBE_CLONESOURCE};
+    DC_KUBE_VMEXPORT,         DC_KUBE_DATAVOLUME,      DC_KUBE_IMPORTCRON,
+    DC_KUBE_IMPORTSOURCE,     DC_KUBE_UPLOADSOURCE,    DC_KUBE_CLONESOURCE};
 
 struct unserved_context {
     struct dc_runtime *runtime;

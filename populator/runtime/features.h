@@ -5,6 +5,7 @@
  */
 #pragma once
 #include "base/program/built_features.h"
+#include "kube/client.h"
 #include "kube/resource.h"
 
 /* The label by which the manifests assign CRDs, roles and policies to a feature. */
@@ -14,3 +15,9 @@
  * Return the optional feature that this kind belongs to, or "" if the core populator needs it.
  */
 const char *dc_get_feature(enum dc_kube_kind kind);
+
+/*
+ * Return the request for this kind that only the roles of its optional controller permit: a
+ * list, or a patch if every installation may list the kind.
+ */
+enum dc_kube_verb dc_get_role_verb(enum dc_kube_kind kind);

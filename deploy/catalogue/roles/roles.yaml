@@ -14,11 +14,6 @@ rules:
   - apiGroups: [cdi.kubevirt.io]
     resources: [datasources/status]
     verbs: [patch]
-  # Check that the CRD is Decant's. A populator-only installation has this permission from no other role.
-  - apiGroups: [apiextensions.k8s.io]
-    resources: [customresourcedefinitions]
-    resourceNames: [datasources.cdi.kubevirt.io]
-    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -7,7 +7,7 @@
 #include "cli/common/cluster_session.h"
 
 /*
- * If the request failed because its API group is not installed, replace the error with one that
+ * If the request failed because its kind is not installed, replace the error with one that
  * explains this. The result becomes DC_KUBE_NOT_FOUND for a list, and DC_KUBE_INVALID
  * otherwise, so that callers do not mistake the missing kind for a missing object.
  */

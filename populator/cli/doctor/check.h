@@ -138,8 +138,8 @@ json_t *cli_make_access_review(const struct cli_permission *right, const char *n
 extern const char cli_crds[];
 
 /*
- * An optional controller, which serves `kind`. Permission to list `role_kind` shows that its
- * RBAC roles are installed.
+ * An optional controller, which serves `kind`. Its permission for `role_kind` shows that its
+ * RBAC roles are installed; see dc_get_role_verb().
  */
 struct cli_optional_controller {
     const char *controller;
@@ -157,7 +157,7 @@ struct cli_observation {
     json_t *crd_manifests;               /* cli_crds, parsed into an array. */
     /* The installed CRD of each kind in `crd_manifests`. */
     struct cli_api_call crd[DC_KUBE_KINDS];
-    /* For each optional controller, an access review for listing its `role_kind`. */
+    /* For each optional controller, an access review for its `role_kind`. */
     struct cli_api_call controller_reviews[CLI_OPTIONAL_CONTROLLERS];
     /* The listed objects of each kind in dc_active_kinds. */
     struct cli_api_call active_objects[DC_ACTIVE_KINDS];

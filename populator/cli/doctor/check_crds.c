@@ -24,7 +24,7 @@ const struct cli_optional_controller cli_optional_controllers[CLI_OPTIONAL_CONTR
     {"restores", DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADRESTORE},
     {"exports", DC_KUBE_VOLUMEEXPORT, DC_KUBE_VOLUMEEXPORT},
     {"vmexports", DC_KUBE_VMEXPORT, DC_KUBE_VMEXPORT},
-    {"datavolumes", DC_KUBE_DATAVOLUME, DC_KUBE_DATASOURCE},
+    {"datavolumes", DC_KUBE_DATAVOLUME, DC_KUBE_IMPORTSOURCE},
     {"datasources", DC_KUBE_DATASOURCE, DC_KUBE_DATASOURCE},
     {"importcrons", DC_KUBE_IMPORTCRON, DC_KUBE_IMPORTCRON},
     {"volumesources", DC_KUBE_IMPORTSOURCE, DC_KUBE_IMPORTSOURCE},
@@ -62,12 +62,14 @@ static bool is_disabled(const struct cli_observation *s, enum dc_kube_kind kind)
     return cli_is_feature_disabled(s->object[CLI_DEPLOYMENT].body, dc_get_feature(kind));
 }
 
-#define UPGRADE                                                                              \
-    "run helm upgrade with crds.enabled=true. Or, in the source of this version of Decant, " \
-    "run: kubectl apply "
+#define IN_SOURCE "in the source of this version of Decant, run: kubectl apply "
+#define UPGRADE   "run helm upgrade with crds.enabled=true. Or, " IN_SOURCE
 
 static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
+    if (kind == DC_KUBE_DATASOURCE)
+        return cli_is_installed_by_helm(s) ? UPGRADE "-k deploy/catalogue/crds"
+                                           : IN_SOURCE "-k deploy/catalogue";
     if (!cli_is_installed_by_helm(s) || kind == DC_KUBE_VMEXPORT)
         return cli_install_advice(s);
     if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))

@@ -19,7 +19,9 @@
 #include "cli/doctor/namespace_user.h"
 #include "cli/doctor/observe_stuck_objects.h"
 #include "cli/doctor/support/bundle.h"
+#include "kube/response_status.h"
 #include "kube/yaml_parse.h"
+#include "runtime/features.h"
 #include "runtime/names.h"
 #include "runtime/process/other_installation.h"
 #include "runtime/storage/bundle.h"
@@ -214,12 +216,12 @@ static int review_controller_permissions(struct cli_session *session, struct cli
     dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
 
     for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++) {
-        const struct dc_kube_resource *r =
-            dc_kube_resource(cli_optional_controllers[i].role_kind);
+        const enum dc_kube_kind kind = cli_optional_controllers[i].role_kind;
+        const struct dc_kube_resource *r = dc_kube_resource(kind);
         const struct cli_permission right = {.account = "decant-controller",
                                              .group = r->group,
                                              .resource = r->plural,
-                                             .verb = "list"};
+                                             .verb = dc_kube_verb_name(dc_get_role_verb(kind))};
         json_t *body = cli_make_access_review(&right, s->ns);
 
         if (json_array_append_new(bodies, body) != 0)

@@ -31,7 +31,7 @@ struct dc_controller {
     /* Do not warn if the CRDs are missing or another project's, as on most clusters. */
     bool optional;
     /*
-     * For an optional controller: a kind that it may list only if its RBAC roles are installed.
+     * For an optional controller: a kind that shows its RBAC roles; see dc_get_role_verb().
      */
     enum dc_kube_kind role_kind;
 

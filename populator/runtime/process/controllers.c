@@ -13,6 +13,7 @@
 #include "base/text/json.h"
 #include "decant/log.h"
 #include "runtime/crd_owner.h"
+#include "runtime/features.h"
 #include "runtime/frame/state_metrics.h"
 #include "runtime/frame/work_queue.h"
 
@@ -137,7 +138,7 @@ static void on_crd(void *arg, const struct dc_kube_reply *reply)
     check_next_crd(s);
 }
 
-static void on_list(void *arg, const struct dc_kube_reply *reply)
+static void on_permission_checked(void *arg, const struct dc_kube_reply *reply)
 {
     struct controller_slot *s = arg;
 
@@ -154,17 +155,23 @@ static void on_list(void *arg, const struct dc_kube_reply *reply)
 
 /*
  * Check that the controller's roles exist. Uninstalling a Helm release removes them, but leaves
- * its CRDs.
+ * its CRDs. The API server authorises a patch before it looks for the object, so 404 means yes.
  */
 static void check_permissions(struct controller_slot *s)
 {
-    const struct dc_kube_request request = {.verb = DC_KUBE_LIST,
-                                            .ref = {.kind = s->controller->role_kind},
-                                            .limit = 1,
-                                            .metadata_only = true};
+    const enum dc_kube_kind kind = s->controller->role_kind;
+    dc_autojson json_t *no_change = json_object();
+    const struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST, .ref.kind = kind, .limit = 1, .metadata_only = true};
+    const struct dc_kube_request patch = {
+        .verb = DC_KUBE_MERGE_PATCH,
+        .ref = {kind, s->runtime->config->ns, "permission-check", NULL},
+        .body = no_change,
+        .dry_run = true};
     struct dc_err err = {0};
 
-    if (dc_kube_start(s->runtime->kube, &request, on_list, s, &s->call, &err) != 0)
+    if (dc_kube_start(s->runtime->kube, dc_get_role_verb(kind) == DC_KUBE_LIST ? &list : &patch,
+                      on_permission_checked, s, &s->call, &err) != 0)
         dc_runtime_fail(s->runtime, &err);
 }
 
@@ -257,12 +264,13 @@ static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_co
 static int start_slot(struct controller_slot *s, struct dc_err *err)
 {
     /*
-     * A populator-only installation has no permission to read CRDs. It needs none, because its
-     * CRDs cannot belong to another project.
+     * A populator-only installation has no permission to get the CRDs of its required
+     * controllers. It needs none, because they cannot belong to another project.
      */
     const bool is_populator_only = !dc_caches_have_kind(s->runtime->caches, DC_KUBE_DATAVOLUME);
 
-    if (s->runtime->config->release || s->controller->n_kinds == 0 || is_populator_only)
+    if (s->runtime->config->release || s->controller->n_kinds == 0 ||
+        (is_populator_only && !s->controller->optional))
         return start_controller(s, err);
     check_next_crd(s);
     return 0;

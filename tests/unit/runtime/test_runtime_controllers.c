@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_runtime_controllers.c - which controllers run: by name, and by whose their kinds are. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -94,13 +95,10 @@ struct running {
     struct dc_controllers *controllers;
 };
 
-static void begin_with(struct running *r, const struct dc_controller *one,
-                       const struct t_reply *script, size_t n, bool release,
-                       const struct dc_opt_list *disabled)
+static void prepare(struct running *r, const struct dc_controller *one,
+                    const struct t_reply *script, size_t n, bool release)
 {
-    struct dc_err err = {0};
-
-    *r = (struct running){.config.release = release};
+    *r = (struct running){.config = {.ns = "decant-system", .release = release}};
     kube_begin(&r->fx, script, n);
     r->runtime = (struct dc_runtime){.config = &r->config,
                                      .loop = r->fx.loop,
@@ -110,8 +108,22 @@ static void begin_with(struct running *r, const struct dc_controller *one,
         r->at[i] = &r->counts[i];
     r->entries[0] = (struct dc_controller_entry){one, &r->at[0]};
     r->entries[1] = (struct dc_controller_entry){&second, &r->at[1]};
+}
+
+static void start(struct running *r, const struct dc_opt_list *disabled)
+{
+    struct dc_err err = {0};
+
     assert_int_equal(
         dc_controllers_start(&r->runtime, r->entries, disabled, &r->controllers, &err), 0);
+}
+
+static void begin_with(struct running *r, const struct dc_controller *one,
+                       const struct t_reply *script, size_t n, bool release,
+                       const struct dc_opt_list *disabled)
+{
+    prepare(r, one, script, n, release);
+    start(r, disabled);
 }
 
 static void begin(struct running *r, const struct t_reply *script, size_t n, bool release,
@@ -207,7 +219,7 @@ TEST(a_missing_optional_controller_does_not_affect_readiness)
 
     held = NULL;
     optional.optional = true;
-    optional.role_kind = DC_KUBE_DATASOURCE;
+    optional.role_kind = DC_KUBE_IMPORTSOURCE;
     begin_with(&r, &optional, script, DC_LEN(script), false, &no_second);
     for (unsigned turns = 0; !held && turns < 4000; turns++)
         assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
@@ -227,7 +239,7 @@ TEST(a_controller_stays_off_if_its_crds_have_no_roles)
 
     held = NULL;
     optional.optional = true;
-    optional.role_kind = DC_KUBE_DATASOURCE;
+    optional.role_kind = DC_KUBE_IMPORTSOURCE;
     begin_with(&r, &optional, script, DC_LEN(script), false, &no_second);
     for (unsigned turns = 0; !held && turns < 4000; turns++)
         assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
@@ -237,6 +249,49 @@ TEST(a_controller_stays_off_if_its_crds_have_no_roles)
     __real_dc_loop_timer_arm(r.fx.loop, held, 0);
     assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
     end(&r);
+}
+
+/* Every installation may list DataSources, and even a populator-only one may find CDI's CRD. */
+TEST(datasources_are_written_only_with_our_crd_and_permission_to_patch)
+{
+    static const enum dc_kube_kind datasource[] = {DC_KUBE_DATASOURCE};
+    static const struct {
+        struct t_reply script[4];
+        size_t n;
+        const char *why;
+    } rows[] = {
+        {{DENIED, OURS, MISSING}, 3, "is not installed"},
+        {{LABELLED(CDI_HAS("create")), OURS, MISSING}, 3, "belongs to another project"},
+        {{OURS, DENIED, OURS, MISSING}, 4, "is installed without its roles"},
+    };
+    struct dc_controller writer = first;
+
+    writer.kinds = datasource;
+    writer.n_kinds = 1;
+    writer.optional = true;
+    writer.role_kind = DC_KUBE_DATASOURCE;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+        struct running r;
+        char why[128];
+
+        held = NULL;
+        prepare(&r, &writer, rows[i].script, rows[i].n, false);
+        dc_caches_disable_kind(r.runtime.caches, DC_KUBE_DATAVOLUME);
+        start(&r, &no_second);
+        assert_int_equal(r.counts[0].started, 0);
+        for (unsigned turns = 0; !held && turns < 4000; turns++)
+            assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+        (void)snprintf(why, sizeof why, "first: datasources.cdi.kubevirt.io %s\n", rows[i].why);
+        expect_unready(&r, why);
+        __real_dc_loop_timer_arm(r.fx.loop, held, 0);
+        assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
+
+        const char *check = t_server_request(r.fx.server, rows[i].n - 1);
+        assert_memory_equal(check, "PATCH ", 6);
+        assert_non_null(strstr(check, "dryRun=All"));
+        end(&r);
+    }
 }
 
 TEST(one_running_controller_makes_the_process_ready)
