@@ -11,8 +11,8 @@ FEATURE = "populator.cdi.kubevirt.io/feature"
 ACCOUNTS = ("decant-controller", "decant-gateway")
 VERBS = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection", "bind", "use"]
 # Each installation adds roles to the one before it.
-INSTALLATIONS = ["Populator only", "Default", "With CDI's API", "With vmexport"]
-MANIFESTS = {"rbac/*.yaml": 0, "cdi/**/roles.yaml": 2, "vmexport/roles.yaml": 3}
+INSTALLATIONS = ["Populator only", "Default", "With the catalogue", "With CDI's API", "With vmexport"]
+MANIFESTS = {"rbac/*.yaml": 0, "catalogue/roles/roles.yaml": 2, "cdi/**/roles.yaml": 3, "vmexport/roles.yaml": 4}
 
 
 class Permission(NamedTuple):

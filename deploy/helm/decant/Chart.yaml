@@ -15,6 +15,10 @@ dependencies:
   - name: protection
     version: 0.7.0
     condition: protection.enabled,crds.enabled
+  # Nor does it set catalogue.enabled.
+  - name: catalogue
+    version: 0.7.0
+    condition: catalogue.enabled,cdi.enabled
   - name: cdi
     version: 0.7.0
     condition: cdi.enabled

@@ -56,6 +56,10 @@ crds:
 # roles; see deploy/docs/reference/installation-options.md.
 protection: {}
 
+# Set `catalogue.enabled=true` to install the DataSource CRD without CDI's other kinds, and the ReferenceGrant CRD if the
+# cluster lacks it. Only for clusters without CDI; see deploy/docs/reference/installation-options.md.
+catalogue: {}
+
 cdi:
   enabled: false # Serve CDI's kinds, such as DataVolume. Only for clusters without CDI; see deploy/docs/tasks/datavolumes.md.
 

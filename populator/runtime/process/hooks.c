@@ -5,6 +5,9 @@
  *
  * The CRDs are not among the objects of a Helm release, because a rollback would restore older
  * schemas, and the API server would then drop the newer fields from every object.
+ *
+ * The chart may also ask for another project's CRD that Decant relies on, which is
+ * ReferenceGrant. Such a CRD is created if it is missing, and never changed.
  */
 #include "runtime/process/hooks.h"
 
@@ -147,10 +150,16 @@ static int read_wanted_crds(struct hook *h, const char *name, json_t *crds, stru
     return 0;
 }
 
-/* Add the installed CRD to the object `installed`, if it exists and may be updated. */
-static int read_installed_crd(struct hook *h, const char *name, json_t *installed,
+static bool is_ours(const json_t *crd)
+{
+    return dc_is_our_crd_in_group(dc_json_text_or_empty(crd, "spec.group"), crd);
+}
+
+/* Add the installed CRD to the object `installed`, if it exists and is no obstacle. */
+static int read_installed_crd(struct hook *h, const json_t *wanted, json_t *installed,
                               struct dc_err *err)
 {
+    const char *name = dc_name(wanted);
     const struct dc_kube_request get = {.verb = DC_KUBE_GET,
                                         .ref = {DC_KUBE_CRD, NULL, name, NULL}};
     dc_autojson json_t *crd = NULL;
@@ -162,7 +171,7 @@ static int read_installed_crd(struct hook *h, const char *name, json_t *installe
         *err = why;
         return -1;
     }
-    if (!dc_is_our_crd_in_group(dc_json_text_or_empty(crd, "spec.group"), crd))
+    if (is_ours(wanted) && !is_ours(crd))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "CRD %s belongs to another project, so no CRD was changed. Switch off "
                        "the chart's value for its API group",
@@ -189,6 +198,10 @@ static int write_crd(struct hook *h, json_t *wanted, const json_t *installed,
     };
     dc_autojson json_t *written = NULL;
 
+    if (installed && !is_ours(wanted)) {
+        dc_log(DC_LOG_INFO, "control", "keeping the CRD of another project", {"crd", name});
+        return 0;
+    }
     if (strverscmp(version, dc_json_annotation_or_empty(wanted, ANNOTATION_VERSION)) > 0) {
         dc_log(DC_LOG_INFO, "control", "keeping the CRD of a later version", {"crd", name},
                {"version", version});
@@ -215,7 +228,7 @@ static int update_crds(struct hook *h, const struct dc_opt_list *config_maps,
         if (read_wanted_crds(h, config_maps->item[i], wanted, err) != 0)
             return -1;
     json_array_foreach (wanted, i, crd)
-        if (read_installed_crd(h, dc_name(crd), installed, err) != 0)
+        if (read_installed_crd(h, crd, installed, err) != 0)
             return -1;
     json_array_foreach (wanted, i, crd)
         if (write_crd(h, crd, json_object_get(installed, dc_name(crd)), err) != 0)

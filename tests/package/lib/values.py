@@ -69,9 +69,9 @@ def main() -> None:
     values = paths(yaml.safe_load(text))
     schema = known(json.loads((chart / "values.schema.json").read_text(encoding="utf-8")))
     # Helm itself hands these to the charts of the kinds.
-    schema -= {"crds.global", "cdi.global", "protection.global", "vmexport.global"}
-    # It must have no default: see Chart.yaml.
-    schema = {"protection" if name == "protection.enabled" else name for name in schema}
+    schema -= {"crds.global", "catalogue.global", "cdi.global", "protection.global", "vmexport.global"}
+    # These must have no default: see Chart.yaml.
+    schema = {name.split(".")[0] if name in ("catalogue.enabled", "protection.enabled") else name for name in schema}
     bad = [f"{name} has no description" for name, _, said in rows(text) if not said]
     bad += [f"{name} is not read from values.yaml" for name in sorted(values ^ {row[0] for row in rows(text)})]
     bad += [f"{name}: values.yaml or values.schema.json does not have it" for name in sorted(values ^ schema)]

@@ -19,3 +19,12 @@ DataVolumes, so read access to CDI's kinds stays as long as protection does.
 {{- $theirs := pick $labels "operator.cdi.kubevirt.io/createVersion" "operator.cdi.kubevirt.io/updateVersion" "cdi.kubevirt.io" "kubevirt.io" -}}
 {{- if and . (or $theirs (not $ours)) }}true{{ end -}}
 {{- end -}}
+
+{{/* decant.foreignCdiCrd: the name of a CRD that shows that the cluster has CDI, or "". */}}
+{{- define "decant.foreignCdiCrd" -}}
+{{- $found := "" -}}
+{{- range $name := list "datasources.cdi.kubevirt.io" "datavolumes.cdi.kubevirt.io" "cdis.cdi.kubevirt.io" -}}
+  {{- if include "decant.isForeignCrd" (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name) }}{{ $found = $name }}{{ end -}}
+{{- end -}}
+{{- $found -}}
+{{- end -}}

@@ -1,9 +1,7 @@
 {{- include "decant.check" . }}
 {{- if .Values.cdi.enabled }}
-{{- range $name := list "cdis.cdi.kubevirt.io" "datavolumes.cdi.kubevirt.io" }}
-  {{- if include "decant.isForeignCrd" (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name) }}
-    {{- fail (printf "cdi.enabled is for clusters without CDI, and CRD %s is not Decant's: set it to false, or move from CDI first" $name) }}
-  {{- end }}
+{{- with include "decant.foreignCdiCrd" . }}
+  {{- fail (printf "cdi.enabled is for clusters without CDI, and CRD %s is not Decant's: set it to false, or move from CDI first" .) }}
 {{- end }}
 {{- $files := list "admission" "roles" }}
 {{- if .Values.gateway.enabled }}

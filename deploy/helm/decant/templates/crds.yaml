@@ -5,6 +5,9 @@ from the chart's. populator/runtime/process/hooks.c decides which ones it may ch
 
 Helm 4 installs crds/ with server-side apply, which would let an older chart overwrite them later. The hook then runs
 on install too, so that the schemas have a second field manager, and such an install fails with a conflict.
+
+The ReferenceGrant CRD belongs to the Gateway API, so it is not in crds/, from where Helm 4 and Argo CD would overwrite
+the cluster's own. The hook creates it if it is missing, and may not patch it.
 */ -}}
 {{- include "decant.check" . }}
 {{- $maps := dict }}
@@ -27,6 +30,13 @@ on install too, so that the schemas have a second field manager, and such an ins
   {{- end }}
   {{- $_ := set $maps (printf "decant-update-%s" $part) $data }}
 {{- end }}
+{{- $readable := $names }}
+{{- if and .Values.crds.enabled .Values.catalogue.enabled (not (.Capabilities.APIVersions.Has "gateway.networking.k8s.io/v1beta1/ReferenceGrant")) }}
+  {{- $crd := .Files.Get "manifests/optional/referencegrant-crd.yaml" | fromYaml }}
+  {{- $_ := set $maps "decant-update-referencegrants" (dict $crd.metadata.name (toJson $crd)) }}
+  {{- $readable = append $names $crd.metadata.name }}
+  {{- $runs = true }}
+{{- end }}
 {{- if $runs }}
 {{- $hook := dict "root" . "name" "decant-update-crds" "events" "pre-install,pre-upgrade" }}
 {{- $args := list (printf "--namespace=%s" .Release.Namespace) }}
@@ -43,7 +53,8 @@ data: {{ toJson $data }}
 {{- $crds := dict "apiGroups" (list "apiextensions.k8s.io") "resources" (list "customresourcedefinitions") }}
 {{- $rules := list
     (merge (dict "verbs" (list "create")) $crds)
-    (merge (dict "verbs" (list "get" "patch") "resourceNames" $names) $crds)
+    (merge (dict "verbs" (list "get") "resourceNames" $readable) $crds)
+    (merge (dict "verbs" (list "patch") "resourceNames" $names) $crds)
     (dict "apiGroups" (list "") "resources" (list "configmaps") "verbs" (list "get") "resourceNames" (keys $maps | sortAlpha)) }}
 {{- range include "decant.rules" (dict "root" . "files" (list "rbac/installation.yaml")) | fromJsonArray }}
   {{- $rules = append $rules (set . "verbs" (without .verbs "create" "update")) }}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What decant-controller needs for DataVolumes beside the permissions of the default installation, each with its reason,
-# and what users may do.
+# and what users may do. The other permissions for DataSources are in deploy/catalogue/roles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -22,13 +22,6 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports, clones, uploads]
     verbs: [create, delete]
-  # DataSources, and what they lead to; patch: labels of the image, such as its instance type.
-  - apiGroups: [cdi.kubevirt.io]
-    resources: [datasources]
-    verbs: [list, watch, patch]
-  - apiGroups: [cdi.kubevirt.io]
-    resources: [datasources/status]
-    verbs: [patch]
   # What claims name in place of an Import, Upload or Clone, and whether those kinds are Decant's.
   - apiGroups: [cdi.kubevirt.io]
     resources: [volumeimportsources, volumeuploadsources, volumeclonesources]
@@ -119,7 +112,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [cdi.kubevirt.io]
-    resources: [datavolumes, datasources, dataimportcrons, volumeimportsources, volumeuploadsources, volumeclonesources]
+    resources: [datavolumes, dataimportcrons, volumeimportsources, volumeuploadsources, volumeclonesources]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -131,7 +124,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   - apiGroups: [cdi.kubevirt.io]
-    resources: [datavolumes, datasources, dataimportcrons, volumeimportsources, volumeuploadsources, volumeclonesources]
+    resources: [datavolumes, dataimportcrons, volumeimportsources, volumeuploadsources, volumeclonesources]
     verbs: [create, update, patch, delete, deletecollection]
   # To clone from this namespace into another one; see admission.yaml.
   - apiGroups: [cdi.kubevirt.io]

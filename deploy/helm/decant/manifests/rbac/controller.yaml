@@ -116,13 +116,22 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports, clones, uploads]
     verbs: [list, watch]
+  # The current target of a DataSource that a Clone references, whether Decant or CDI serves that kind.
+  - apiGroups: [cdi.kubevirt.io]
+    resources: [datasources]
+    verbs: [list, watch]
+  # Which of the two does, because only Decant's own DataSources get a status from this controller.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames: [datasources.cdi.kubevirt.io]
+    verbs: [get]
   # When a kind is installed, so that nobody has to keep asking. Only names and labels are kept.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [list, watch]
   # What was found out about a source.
   - apiGroups: [populator.cdi.kubevirt.io]
-    resources: [imports/status, uploads/status]
+    resources: [imports/status, clones/status, uploads/status]
     verbs: [patch]
   # The Population of each claim; one of an older claim with the same name is deleted.
   - apiGroups: [populator.cdi.kubevirt.io]
@@ -283,7 +292,6 @@ rules:
       - clones.populator.cdi.kubevirt.io
       - uploads.populator.cdi.kubevirt.io
       - datavolumes.cdi.kubevirt.io
-      - datasources.cdi.kubevirt.io
       - dataimportcrons.cdi.kubevirt.io
       - storageprofiles.cdi.kubevirt.io
       - cdiconfigs.cdi.kubevirt.io
