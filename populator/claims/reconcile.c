@@ -138,7 +138,8 @@ static bool must_await_burst_end(struct dc_claims *c, struct dc_entry *e,
         action->kind == DC_ACT_DELETE_TEMPORARY_PVC || action->kind == DC_ACT_RECLAIM_DELETE;
     uint64_t now_ms = o->now_ms;
 
-    if (action->kind == DC_ACT_ADD_FINALIZER) {
+    /* A spare exists to save this time, and replacing spares must not look like a burst. */
+    if (action->kind == DC_ACT_ADD_FINALIZER && !o->cache.spare && !o->cache.is_cache_pvc) {
         if (e->yield_ms == 0)
             dc_burst_add_arrival(&c->creations, now_ms);
         if (dc_burst_must_wait(&c->creations, now_ms, FINALIZER_DELAY_MS, &e->yield_ms))

@@ -384,7 +384,27 @@ static void switch_after_the_spares_are_ready(void)
     await_filled(create_claim("second", clone, ""), "v2");
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 2");
     sim_await(sim_copies("v1") == 1 && !dc_json_at(sim_latest(datasource), "status.next"));
-    sim_require_if_calm(source_reads == 2 && sim_events(datasource, "Published") == 2);
+    sim_require_if_calm(source_reads == 2);
+    await_event(datasource, "Published");
+}
+
+static void serve_a_stream_of_jobs_during_an_update(void)
+{
+    const json_t *datasource = follow_schedule(SPARES(2), "@yearly"), *clone = subscribe("app");
+
+    sim_allow_faults(false);
+    refresh("v1");
+    sim_await(is_published(datasource, "v1"));
+    for (int i = 0; i < 12; i++) {
+        const json_t *claim = create_claim(sim_text("job%d", i), clone, "");
+
+        if (i == 3)
+            refresh("v2");
+        sim_within(200, is_bound(claim));
+        sim_run_for(300);
+    }
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, "app", "job11")), "v2");
+    assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 12");
 }
 
 static void switch_although_both_versions_do_not_fit(void)
@@ -518,6 +538,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(grow_with_spares, 1)},
     {SCENARIO(cache_a_new_version_for_recent_users_only, 1)},
     {SCENARIO(switch_after_the_spares_are_ready, 4)},
+    {SCENARIO(serve_a_stream_of_jobs_during_an_update, 1)},
     {SCENARIO(switch_although_both_versions_do_not_fit, 1)},
     {SCENARIO(switch_although_nothing_can_be_cached, 1)},
     {SCENARIO(publish_only_requested_snapshots, 1)},
