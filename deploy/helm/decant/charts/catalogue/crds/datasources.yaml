@@ -34,8 +34,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A DataSource is a stable name for the PVC or VolumeSnapshot from which DataVolumes are cloned. You can
-            change its source at any time without affecting DataVolumes that are already being populated.
+            A DataSource is a stable name for the PVC or VolumeSnapshot that DataVolumes and Clones copy. You can
+            change its source at any time without affecting volumes that are already being populated.
           required: [spec]
           properties:
             spec:
@@ -96,12 +96,35 @@ spec:
                       properties:
                         namespace: {type: string, maxLength: 63, description: Namespace of the object.}
                         name: {type: string, maxLength: 253, description: Name of the object.}
+                next:
+                  type: object
+                  description: >-
+                    The snapshot of the followed schedule that replaces spec.source once it has been cached.
+                  properties:
+                    workloadSnapshot: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
+                    since: {type: string, format: date-time, description: When the preparation began.}
+                    source:
+                      type: object
+                      description: Its VolumeSnapshot, or its copy of the PVC.
+                      properties:
+                        pvc:
+                          type: object
+                          description: The copy.
+                          properties:
+                            namespace: {type: string, maxLength: 63, description: Namespace of the object.}
+                            name: {type: string, maxLength: 253, description: Name of the object.}
+                        snapshot:
+                          type: object
+                          description: The VolumeSnapshot.
+                          properties:
+                            namespace: {type: string, maxLength: 63, description: Namespace of the object.}
+                            name: {type: string, maxLength: 253, description: Name of the object.}
                 conditions:
                   type: array
                   maxItems: 16
                   description: >-
-                    The Ready condition reports whether the source can be cloned. Stalled is present after a
-                    failure.
+                    The Ready condition reports whether the source can be cloned, and UpToDate whether the latest
+                    requested snapshot of a followed schedule is published. Stalled is present after a failure.
                   items:
                     type: object
                     required: [type, status]

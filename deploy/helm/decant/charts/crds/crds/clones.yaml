@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Clone: a copy of another claim or of a VolumeSnapshot.
+# Clone: a copy of another PVC, of a VolumeSnapshot, or of the current version of a DataSource.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -22,17 +22,20 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources:
+        status: {}
       additionalPrinterColumns:
         - {name: Kind, type: string, jsonPath: .spec.source.kind}
         - {name: Namespace, type: string, jsonPath: .spec.source.namespace}
         - {name: Source, type: string, jsonPath: .spec.source.name}
+        - {name: Version, type: string, jsonPath: .status.version}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
           type: object
           description: >-
-            A Clone populates a PVC with a copy of another PVC or of a VolumeSnapshot. The new PVC references it
-            in dataSourceRef.
+            A Clone populates a PVC with a copy of another PVC, of a VolumeSnapshot, or of the version that a
+            DataSource publishes. The new PVC references it in dataSourceRef.
           required: [spec]
           properties:
             spec:
@@ -43,15 +46,21 @@ spec:
                   message: exact requires a PersistentVolumeClaim as the source
                 - rule: "!has(self.exact) || !self.exact || (!has(self.cache) && (!has(self.strategy) || self.strategy == 'copy'))"
                   message: exact cannot be combined with cache or with the strategy csi
+                - rule: "!has(self.cache) || self.source.kind != 'DataSource'"
+                  message: >-
+                    cache cannot be set for a DataSource, whose own annotations enable one cache for all its
+                    Clones; remove it
+                - rule: "!has(self.ifNone) || self.source.kind == 'DataSource'"
+                  message: ifNone requires a DataSource as the source
               properties:
                 source:
                   type: object
-                  description: The PVC or VolumeSnapshot to copy.
+                  description: The PVC, VolumeSnapshot or DataSource to copy.
                   required: [kind, name]
                   properties:
                     kind:
                       type: string
-                      enum: [PersistentVolumeClaim, VolumeSnapshot]
+                      enum: [PersistentVolumeClaim, VolumeSnapshot, DataSource]
                       description: Kind of the source.
                     namespace:
                       type: string
@@ -91,6 +100,12 @@ spec:
                       description: >-
                         Number of populated volumes to keep ready for each cached volume. A new PVC with the
                         same StorageClass and size binds to one immediately. Default: 0.
+                ifNone:
+                  type: string
+                  enum: [Wait, Empty]
+                  description: >-
+                    What to do if the DataSource exists but has no version yet. With Empty, the PVC gets an empty
+                    file system or a zeroed block device. Default: Wait.
                 acceptedLosses:
                   type: array
                   maxItems: 2
@@ -116,3 +131,13 @@ spec:
                     the same driver and volumeMode for both volumes. copy: Decant copies the data, from a
                     snapshot if the source is in use. The PVC's Population reports which strategy was used and
                     why. Default: csi if possible, otherwise copy.
+            status:
+              type: object
+              description: The state of a Clone of a DataSource, as reported by Decant.
+              properties:
+                version:
+                  type: string
+                  maxLength: 300
+                  description: >-
+                    The PVC or VolumeSnapshot that a new PVC gets a copy of. Absent while the DataSource has no
+                    version, or is not granted to this namespace.
