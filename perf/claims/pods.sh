@@ -23,14 +23,15 @@ install_decant()
     export IMAGES_ADDRESS
 }
 
-# The same pods, but sooner: no image is built, because they mount the programs and this machine's libraries.
+# The same pods except the gateway, but sooner: no image is built, because they mount the programs and this machine's libraries.
 install_decant_without_images()
 {
     local libraries
-    libraries=$(ldd "$repo"/build/bin/decant-{controller,csi,gateway,node} | sed -nE 's,.* => (/.*)/[^/]* \(.*,\1,p' |
+    libraries=$(ldd "$repo"/build/bin/decant-{controller,csi,node} | sed -nE 's,.* => (/.*)/[^/]* \(.*,\1,p' |
         xargs realpath | sort -u | sed '\,^/usr/,d')
     kubectl create -k "$repo/deploy/overlays/demo" --dry-run=client -o json |
         jq --arg bin "$repo/build/bin" --arg sidecars "$(<"$DIR/programs")" --arg libraries "$libraries" '
+            select(.kind != "Deployment" or .metadata.name != "decant-gateway") |
             ($libraries | split("\n")) as $libraries |
             (["/usr", $bin, $sidecars] + $libraries | to_entries | map({name: "host-\(.key)", path: .value})) as $mounts |
             (select(.kind | IN("Deployment", "DaemonSet")).spec.template.spec) |= (
