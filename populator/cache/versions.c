@@ -23,6 +23,7 @@ struct version {
 
 struct publication {
     struct version current, next;
+    bool asks_for_cache;
 };
 
 static struct version observe_version(struct dc_view *view, const json_t *datasource,
@@ -50,7 +51,8 @@ static struct publication observe_publication(struct dc_view *view, const json_t
     dc_ds_observe(view, datasource, &seen);
     dc_ds_plan_next(&seen.observed, &plan);
     return (struct publication){observe_version(view, datasource, &plan.origin),
-                                observe_version(view, datasource, &next)};
+                                observe_version(view, datasource, &next),
+                                dc_asks_for_cache(datasource)};
 }
 
 static const struct version *get_newest(const struct publication *p)
@@ -122,6 +124,22 @@ static bool lacks_successor(struct dc_view *view, const json_t *claim, const str
            is_missing(view, v, ret);
 }
 
+/* A StorageClass that has a front class can be populated only through that. */
+static const json_t *use_front_class(struct dc_view *view, const json_t *claim)
+{
+    const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
+                                      dc_json_str(claim, "spec.storageClassName"));
+    char name[DC_CLASS_NAME_SIZE];
+
+    if (!class || !dc_class_needs_front(view, class))
+        return claim;
+    json_t *copy = json_deep_copy(claim);
+
+    (void)dc_json_put(json_object_get(copy, "spec"), "storageClassName",
+                      json_string(dc_front_name(dc_name(class), name)));
+    return dc_view_hold(view, copy);
+}
+
 /* The model is the version's own PVC, or the PVC that its snapshot was taken of. */
 static bool lacks_first_volume(struct dc_view *view, const struct version *v,
                                struct new_volume *ret)
@@ -132,9 +150,11 @@ static bool lacks_first_volume(struct dc_view *view, const struct version *v,
     if (ref.kind == DC_KUBE_SNAPSHOT)
         model = dc_view_get(view, DC_KUBE_PVC, ref.ns,
                             dc_json_str(model, "spec.source.persistentVolumeClaimName"));
-    *ret =
-        (struct new_volume){.model = model, .request_bytes = dc_cache_requested_bytes(model)};
-    return model && is_missing(view, v, ret);
+    if (!model)
+        return false;
+    *ret = (struct new_volume){.model = use_front_class(view, model),
+                               .request_bytes = dc_cache_requested_bytes(model)};
+    return is_missing(view, v, ret);
 }
 
 static bool find_missing_volume(struct dc_view *view, const struct publication *p,
@@ -203,7 +223,12 @@ void dc_cache_observe_version(struct dc_view *view, const json_t *claim,
     if (is_offered && !item->spare && !item->copy)
         item->spares = (unsigned)dc_json_int(get_newest(&p)->clone, "spec.cache.spares");
     /* An old volume is the only record of what its successor should look like. */
-    item->unwanted = !is_offered && !lacks_successor(view, claim, get_newest(&p), &successor);
+    const bool awaits_successor =
+        get_newest(&p)->clone
+            ? lacks_successor(view, claim, get_newest(&p), &successor)
+            : p.asks_for_cache && item->filled && is_wanted_lately(view, claim);
+
+    item->unwanted = !is_offered && !awaits_successor;
     /* The controller starts before it has listed the DataSources. */
     if (!view->config->release && dc_view_has_kind(view, DC_KUBE_DATASOURCE) &&
         !dc_caches_are_synced(view->caches, DC_KUBE_DATASOURCE))

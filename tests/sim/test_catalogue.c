@@ -316,6 +316,69 @@ static void grow_with_spares(void)
     grow_within_the_quota(SPARES(1));
 }
 
+static void share_the_quota_between_simultaneous_pvcs(void)
+{
+    const json_t *claims[4];
+    size_t bound = 0;
+
+    create_version("v1", "2Gi");
+    publish(SPARES(4), ON_PVC("v1"));
+    sim_create("{kind: ResourceQuota, metadata: {namespace: app, name: storage}, spec: {hard: "
+               "{requests.storage: 3Gi}}}");
+    const json_t *clone = subscribe("app");
+
+    sim_allow_faults(false);
+    await_filled(create_claim("warm", subscribe("friends"), ""), "v1");
+    sim_await(count_spares("v1") == 4);
+    sim_settle();
+    for (size_t i = 0; i < DC_LEN(claims); i++)
+        claims[i] = create_claim(sim_text("disk%zu", i), clone, SIZE("1Mi"));
+    sim_run_for(SIM_MINUTE);
+    for (size_t i = 0; i < DC_LEN(claims); i++)
+        bound += is_bound(claims[i]);
+    assert_int_equal(bound, 1);
+}
+
+static bool refuse_huge_volumes(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC ||
+        !dc_json_text_is(request->body, "metadata.namespace", HIDDEN) ||
+        dc_cache_requested_bytes(request->body) < 50 * DC_GIB)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "the volume is too large");
+    return true;
+}
+
+static void keep_the_cache_when_one_team_fails(void)
+{
+    sim_allow_faults(false);
+    create_version("v1", "1Gi");
+    publish(SPARES(1), ON_PVC("v1"));
+    await_filled(create_claim("first", subscribe("app"), ""), "v1");
+    sim_await(count_spares("v1") == 1);
+    const char *cached = sim_text("%s", sim_uid(find_cached("prices")));
+    const json_t *huge = create_claim("huge", subscribe("friends"), SIZE("90Gi"));
+
+    sim_run_for(5 * SIM_MINUTE);
+    assert_true(is_waiting_for(huge, "HiddenClaimRefused"));
+    assert_true(count_cached_volumes() == 1 && count_spares("v1") == 1);
+    assert_string_equal(sim_uid(find_cached("prices")), cached);
+    sim_delete(huge);
+}
+
+static void cache_a_version_that_is_published_before_it_exists(void)
+{
+    sim_allow_faults(false);
+    create_version("v1", "1Gi");
+    const json_t *datasource = publish(SPARES(1), ON_PVC("v1"));
+
+    await_filled(create_claim("first", subscribe("app"), ""), "v1");
+    approve(datasource, "v2");
+    sim_settle();
+    sim_create_filled_claim(CATALOGUE, "v2", "v2");
+    sim_await(count_spares("v2") == 1 && sim_copies("v1") == 2);
+}
+
 static void cache_a_new_version_for_recent_users_only(void)
 {
     sim_allow_faults(false);
@@ -323,7 +386,7 @@ static void cache_a_new_version_for_recent_users_only(void)
     create_version("v2", "2Gi");
     const json_t *datasource = publish(SPARES(1), ON_PVC("v1")), *clone = subscribe("app");
 
-    await_filled(create_claim("odd", clone, SIZE("5Gi")), "v1");
+    await_filled(create_claim("odd", clone, SIZE("3Gi")), "v1");
     sim_await(count_spares("v1") == 1);
     sim_shift_wall_clock(8 * 24 * (int64_t)SIM_HOUR);
     await_filled(create_claim("usual", clone, ""), "v1");
@@ -456,9 +519,33 @@ static void keep_a_rollback_until_the_next_refresh(void)
     approve(datasource, "good");
     sim_run_for(SIM_MINUTE);
     await_filled(create_claim("first", clone, ""), "good");
+    sim_patch(datasource, "{spec: {source: {pvc: null}}}");
+    sim_run_for(SIM_MINUTE);
+    assert_null(get_target(datasource));
     refresh("fixed");
     sim_await(is_published(datasource, "fixed"));
     await_filled(create_claim("second", clone, ""), "fixed");
+}
+
+static void keep_an_old_snapshot_while_it_is_being_copied(void)
+{
+    const json_t *datasource = follow_schedule("", "@yearly");
+
+    sim_allow_faults(false);
+    grant("app");
+    refresh("v1");
+    sim_await(is_published(datasource, "v1"));
+    const json_t *old = get_target(datasource);
+    const json_t *claim = create_claim("disk", create_team_clone("app", "strategy: copy"), "");
+
+    sim_await(is_filling(claim));
+    refresh("v2");
+    sim_await(is_published(datasource, "v2"));
+    sim_run_for(SIM_SECOND);
+    sim_require_if_calm(!is_bound(claim) && sim_latest(old) &&
+                        !dc_json_is_deleting(sim_latest(old)));
+    await_filled(claim, "v1");
+    sim_await(!sim_latest(old));
 }
 
 static bool has_reason(const json_t *datasource, const char *reason)
@@ -536,6 +623,10 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(read_a_version_once_for_all_teams, 3)},
     {SCENARIO(grow_without_a_cache, 1)},
     {SCENARIO(grow_with_spares, 1)},
+    {SCENARIO(share_the_quota_between_simultaneous_pvcs, 1)},
+    {SCENARIO(keep_the_cache_when_one_team_fails, 1), .serve = refuse_huge_volumes},
+    {SCENARIO(cache_a_version_that_is_published_before_it_exists, 1)},
+    {SCENARIO(keep_an_old_snapshot_while_it_is_being_copied, 1)},
     {SCENARIO(cache_a_new_version_for_recent_users_only, 1)},
     {SCENARIO(switch_after_the_spares_are_ready, 4)},
     {SCENARIO(serve_a_stream_of_jobs_during_an_update, 1)},

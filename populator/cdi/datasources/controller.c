@@ -64,6 +64,13 @@ static void reconcile_datasource(struct dc_view *v, const json_t *datasource, vo
     (void)state;
     if (dc_json_is_deleting(datasource))
         return;
+    /* Dropping status.next would discard what the cache has prepared. */
+    if (dc_json_label(datasource, DC_LABEL_SCHEDULE) &&
+        dc_view_has_kind(v, DC_KUBE_WORKLOADSNAPSHOT) &&
+        !dc_caches_are_synced(v->caches, DC_KUBE_WORKLOADSNAPSHOT)) {
+        dc_wake_in(out, 1000);
+        return;
+    }
     dc_ds_observe(v, datasource, &s);
     dc_ds_plan_next(&s.observed, &plan);
     dc_set_status(out, dc_ds_status_make(&plan, json_object_get(datasource, "status"), v->now));

@@ -26,20 +26,13 @@ static char *make_stamp(const json_t *snapshot)
                         dc_name(snapshot));
 }
 
-static bool has_target(const json_t *datasource)
-{
-    return json_object_size(dc_json_at(datasource, "spec.source")) > 0;
-}
-
 static bool can_publish(const json_t *datasource, const json_t *snapshot)
 {
     dc_autofree char *stamp = make_stamp(snapshot);
 
     return dc_json_at(snapshot, "status.schedule.request") &&
            dc_snapshot_is_complete(snapshot) && dc_snapshot_losses(snapshot) == 0 &&
-           (!has_target(datasource) ||
-            strcmp(stamp, dc_json_annotation_or_empty(datasource, DC_ANNOTATION_PUBLISHED)) >
-                0);
+           strcmp(stamp, dc_json_annotation_or_empty(datasource, DC_ANNOTATION_PUBLISHED)) > 0;
 }
 
 /*

@@ -482,9 +482,17 @@ static void give_up_cache(struct dc_action_run *run)
     const struct dc_action *a = run->action;
     const json_t *claim = find_unusable_cache_pvc(run->s, a);
     const char *reason = a->evicts_other ? DC_PLAN_NO_ROOM : a->report.reason;
+    const bool lacks_room = strcmp(reason, DC_PLAN_NO_ROOM) == 0;
+    const bool serves_others = !run->s->observed.cache.is_cache_pvc &&
+                               dc_cache_is_published(claim, run->view->config->volumes_ns);
 
-    if (strcmp(reason, DC_PLAN_NO_ROOM) == 0 &&
-        dc_cache_role_of(claim, run->view->config->volumes_ns) == DC_CACHE_VOLUME)
+    /* One team's request or quota must not make the cache unusable for the other teams. */
+    if (serves_others && !lacks_room && strcmp(reason, dc_err_reason(DC_CORRUPT)) != 0) {
+        run->entry->cache.is_bypassed = true;
+        dc_plan_again(run);
+        return;
+    }
+    if (lacks_room && dc_cache_role_of(claim, run->view->config->volumes_ns) == DC_CACHE_VOLUME)
         dc_refusals_add(&run->claims->observer.classes_without_room,
                         dc_json_text_or_empty(claim, "spec.storageClassName"),
                         run->view->now_ms);
@@ -494,7 +502,7 @@ static void give_up_cache(struct dc_action_run *run)
      */
     dc_cache_mark_unusable(
         run->view, claim, reason,
-        a->evicts_other
+        a->evicts_other || (serves_others && lacks_room)
             ? "another PVC needs the quota or storage capacity that this volume uses"
             : a->report.message,
         run->out);

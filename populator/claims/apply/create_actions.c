@@ -20,6 +20,7 @@
 #include "claims/sources/probe.h"
 #include "observe/clone.h"
 #include "observe/clone_exactness.h"
+#include "observe/growth.h"
 #include "observe/proxy_pvc.h"
 #include "observe/reader.h"
 #include "observe/snapshot.h"
@@ -250,6 +251,7 @@ static void create_temporary_pvc(struct dc_action_run *run)
         return;
     dc_record_content_on_temporary_pvc(run, version, temporary_pvc);
     suggest_faster_route(run);
+    dc_promise_growth(run->view, s, a->growth.bytes);
     create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL,
                  dc_is_scratch_claim(s->claim));
 }

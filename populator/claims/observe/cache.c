@@ -11,11 +11,11 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "observe/clone_grants.h"
+#include "observe/growth.h"
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
 #include "shared/volumes/clone_origin.h"
 #include "shared/volumes/node_selection.h"
-#include "shared/volumes/quota.h"
 #include "shared/worker_pod/worker_pod.h"
 
 /* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
@@ -25,6 +25,8 @@
  * reports a new version every time would cause endless requests.
  */
 #define REQUESTS_MAX 3u
+/* The most cached volumes for one version of a DataSource, whose teams share a limit. */
+#define VARIANTS_MAX 8u
 
 void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 {
@@ -121,7 +123,7 @@ static bool choose_cached_bytes(struct dc_view *view, struct dc_observation *s)
     if (s->cache.bytes <= request)
         return true;
     c->enlarged_bytes = s->cache.bytes;
-    return dc_quota_allows_size(view, s->claim, s->cache.bytes);
+    return s->cache.bytes <= dc_observe_max_bytes(view, s);
 }
 
 static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_observation *s)
@@ -181,6 +183,17 @@ static const json_t *find_cached(struct dc_view *view, const struct dc_observati
             smaller = claim;
     }
     return smaller;
+}
+
+static bool has_too_many_variants(struct dc_view *view, const struct dc_observation *s)
+{
+    const json_t *claims = dc_cache_list_pvcs(view, s->cache.key.source), *claim;
+    unsigned n = 0;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        n += has_same_source_version(claim, &s->cache.key) && !dc_cache_parent_of(claim);
+    return dc_json_at(s->source, "spec.target") && n >= VARIANTS_MAX;
 }
 
 static void wait_until_timeout(const struct dc_view *view, int64_t since_ms,
@@ -472,6 +485,14 @@ static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_
                        c);
 }
 
+static void reject_bypassed_cache(const struct dc_entry *e, struct dc_obs_cache *c)
+{
+    if (!e->cache.is_bypassed)
+        return;
+    c->state = DC_CACHED_UNUSABLE;
+    c->problem = "cloning it has failed for this PVC";
+}
+
 static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
                                    struct dc_observation *s)
 {
@@ -491,12 +512,17 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
                                      : find_cached(view, s);
     observe_cached_volume_state(view, s->cache.claim, c);
     c->may_ask = e->cache.requests < REQUESTS_MAX;
+    if (!s->cache.claim && !c->is_cache_pvc && has_too_many_variants(view, s)) {
+        c->state = DC_CACHED_UNUSABLE;
+        c->problem = "this version is already cached for too many other kinds of PVC";
+    }
     reject_class_over_quota(view, s);
     if (!c->is_cache_pvc)
         reject_cache_of_old_namespace(view, s);
     if (!c->of_clone)
         check_freshness(view, e, s);
     await_pod_watch(view, e, s);
+    reject_bypassed_cache(e, c);
     if (c->state != DC_CACHED_READY)
         return;
     s->cache.first = s->cache.claim;
@@ -543,10 +569,12 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
         c->admitted = dc_json_annotation(s->claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL;
         c->given_up = dc_json_annotation_or_empty(s->claim, DC_ANNOTATION_CACHE_MESSAGE);
     }
-    if (cached && !takes_spare)
+    if (cached && !takes_spare) {
         observe_cache_in_use(view, s, cached);
-    else if (!s->temporary_pvc && !s->observed.claim.volume_name[0])
+        reject_bypassed_cache(e, c);
+    } else if (!s->temporary_pvc && !s->observed.claim.volume_name[0]) {
         observe_matching_cache(view, e, s);
+    }
     if (!c->is_cache_pvc && s->cache.claim)
         track_cached_volume(e, s->cache.claim);
     /* Like any Clone, the PVC gets no data once its permission has been revoked. */

@@ -113,6 +113,8 @@ struct dc_entry {
          * volume even if a spare appears later.
          */
         bool awaits_local_copy;
+        /* Cloning the cache of a DataSource has failed for this PVC, which reads the source. */
+        bool is_bypassed;
         uint64_t asked_ms; /* When the PVC first looked for the cache of another PVC, or 0. */
         uint64_t seen_ms;  /* When a cached volume was last seen. */
         uint64_t tried;    /* A hash of the UID of the cache PVC that `trouble` refers to. */

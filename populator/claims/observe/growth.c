@@ -35,6 +35,63 @@ static uint64_t read_number(const json_t *object, const char *annotation, const 
     return (uint64_t)DC_MAX(dc_json_int(numbers, name), 0);
 }
 
+/* --- The quota --- */
+
+/* How long a temporary PVC may take to appear in the watch cache. */
+#define PROMISE_MS 10000
+
+void dc_promise_growth(const struct dc_view *view, const struct dc_observation *s,
+                       uint64_t bytes)
+{
+    const struct dc_obs_claim *u = &s->observed.claim;
+
+    if (bytes <= u->request_bytes)
+        return;
+    if (!s->observer->promised_growth)
+        s->observer->promised_growth = json_object();
+    (void)dc_json_put(s->observer->promised_growth, u->uid,
+                      json_pack("{ss sI sI}", "namespace", u->ns, "bytes",
+                                (json_int_t)(bytes - u->request_bytes), "until",
+                                (json_int_t)(view->now_ms + PROMISE_MS)));
+}
+
+static uint64_t sum_promised_growth(struct dc_view *view, const struct dc_observation *s)
+{
+    json_t *promises = s->observer->promised_growth, *promise;
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
+    uint64_t sum = 0;
+    const char *uid;
+    void *next;
+
+    json_object_foreach_safe (promises, next, uid, promise) {
+        if ((uint64_t)dc_json_int(promise, "until") <= view->now_ms ||
+            dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                        dc_temporary_pvc_name(uid, name)) ||
+            dc_json_str(dc_view_by_uid(view, DC_KUBE_PVC, uid), "spec.volumeName"))
+            (void)json_object_del(promises, uid);
+        else if (dc_json_text_is(promise, "namespace", s->observed.claim.ns) &&
+                 strcmp(uid, s->observed.claim.uid) != 0)
+            sum += (uint64_t)dc_json_int(promise, "bytes");
+    }
+    return sum;
+}
+
+/*
+ * The reads are not tracked, or every PVC would wake all others in its namespace. A PVC that
+ * lacks quota checks again on a timer.
+ */
+uint64_t dc_observe_max_bytes(const struct dc_view *view, struct dc_observation *s)
+{
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
+    struct dc_obs_growth *g = &s->observed.growth;
+
+    if (g->max_bytes == 0)
+        g->max_bytes = dc_quota_get_max_size(&quiet, s->claim, sum_promised_growth(&quiet, s));
+    return g->max_bytes;
+}
+
+/* --- Observing --- */
+
 /* A team cannot know the size of the next version that a DataSource publishes. */
 static void observe_published_size(struct dc_view *view, struct dc_observation *s)
 {
@@ -43,7 +100,7 @@ static void observe_published_size(struct dc_view *view, struct dc_observation *
     o->growth.follows_source = !o->cache.is_cache_pvc && !o->class.is_static;
     if (o->growth.follows_source && !s->temporary_pvc && o->origin.exists &&
         (o->origin.bytes > o->claim.request_bytes || o->origin.block != o->claim.block))
-        o->growth.max_bytes = dc_quota_get_max_size(view, s->claim);
+        (void)dc_observe_max_bytes(view, s);
 }
 
 void dc_observe_growth(struct dc_view *view, struct dc_observation *s)
@@ -72,8 +129,8 @@ void dc_observe_growth(struct dc_view *view, struct dc_observation *s)
     /* XFS allocates inodes as they are needed. */
     if (strcmp(dc_class_fs_type(s->class), "xfs") == 0)
         g->source_inodes = 0;
-    /* Reading the quotas makes the PVC depend on all others in its namespace. */
+    /* Applying the quotas reads all PVCs in the namespace. */
     if (s->temporary_pvc ? s->observed.fill.state == DC_FILL_FAILED
                          : g->next.bytes > 0 || g->source_bytes > 0 || g->source_inodes > 0)
-        g->max_bytes = dc_quota_get_max_size(view, s->claim);
+        (void)dc_observe_max_bytes(view, s);
 }

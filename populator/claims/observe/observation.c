@@ -67,6 +67,7 @@ void dc_observer_done(struct dc_observer *observer)
     dc_tally_done(&observer->fills);
     dc_tally_done(&observer->slots);
     json_decref(observer->proxy_errors);
+    json_decref(observer->promised_growth);
 }
 
 uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object)

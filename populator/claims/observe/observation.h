@@ -76,6 +76,8 @@ struct dc_observer {
      * Maps the UID of a proxy PVC to the {"count", "message"} of its ProvisioningFailed events.
      */
     json_t *proxy_errors;
+    /* Maps a PVC's UID to {"namespace", "bytes", "until"}. See dc_promise_growth(). */
+    json_t *promised_growth;
     /*
      * Maps the UID of a spare to whether all agents have confirmed that it is unused. Borrowed.
      */

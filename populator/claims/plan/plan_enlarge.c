@@ -32,7 +32,7 @@ static bool await_quotas(const struct dc_observed *o, struct dc_action *a)
     if (o->growth.max_bytes > 0)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "Unavailable",
-                "the files may need a larger volume, but the controller has not been able to "
+                "the data may need a larger volume, but the controller has not been able to "
                 "list ResourceQuotas and LimitRanges yet. If this persists, restore its RBAC "
                 "rules with helm upgrade or kubectl apply -k");
     a->wait_ms = DC_QUOTA_RECHECK_MS;

@@ -9,9 +9,14 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/names.h"
 #include "runtime/planned_condition.h"
+#include "runtime/process/runtime.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/pending_clones.h"
+
+/* How long a team's unfinished clone keeps the publisher's old version from being deleted. */
+#define READ_MS 86400000
 
 /* --- Resolving the reference --- */
 
@@ -84,10 +89,31 @@ static void add_target_keys(const json_t *datasource, struct dc_keys *ret)
                         dc_source_key(dc_ds_get_kind_name(&refs[i]), refs[i].name, key));
 }
 
+/* Indexes a temporary PVC by the version that it reads; see shared/volumes/clone_origin.h. */
+static void add_recorded_target(const json_t *claim, struct dc_keys *ret)
+{
+    const char *text = dc_json_annotation_or_empty(claim, DC_ANNOTATION_SOURCE);
+    dc_autojson json_t *source = strstr(text, "\"target\"") ? json_loads(text, 0, NULL) : NULL;
+    const json_t *target = dc_json_at(source, "spec.target");
+    char key[DC_SOURCE_KEY_SIZE];
+
+    if (target && !dc_json_is_deleting(claim))
+        dc_keys_add(ret, dc_json_text_or_empty(target, "namespace"),
+                    dc_source_key(dc_json_text_or_empty(target, "kind"),
+                                  dc_json_text_or_empty(target, "name"), key));
+}
+
 bool dc_ds_is_published(struct dc_view *v, const char *ns, const char *key)
 {
-    static const struct dc_index by_target = {DC_KUBE_DATASOURCE, add_target_keys};
+    static const struct dc_index by_target = {DC_KUBE_DATASOURCE, add_target_keys},
+                                 by_record = {DC_KUBE_PVC, add_recorded_target};
+    const json_t *readers = dc_view_find(v, &by_record, ns, key), *reader;
+    size_t i;
 
+    json_array_foreach (readers, i, reader)
+        if (dc_is_temporary_pvc(reader, v->config->volumes_ns) &&
+            v->wall_ms - dc_time_ms(reader, "metadata.creationTimestamp") < READ_MS)
+            return true;
     return dc_view_count(v, &by_target, ns, key) > 0;
 }
 

@@ -70,7 +70,8 @@ const char *dc_ds_get_kind_name(const struct dc_ds_ref *origin);
 /* Return the PVC or snapshot that is being prepared to replace the DataSource's target. */
 struct dc_ds_ref dc_ds_read_next(const json_t *datasource);
 /*
- * Whether a DataSource in the object's own namespace references it, or is about to. `key` is
- * from dc_source_key(). The controller must watch DataSources.
+ * Whether a DataSource in the object's own namespace references it or is about to, or a PVC is
+ * still cloning it as an earlier version. `key` is from dc_source_key(). The controller must
+ * watch DataSources and PVCs.
  */
 bool dc_ds_is_published(struct dc_view *v, const char *ns, const char *key);

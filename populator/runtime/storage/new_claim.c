@@ -30,16 +30,21 @@ int dc_check_copied_key(const char *key, struct dc_err *err)
     return 0;
 }
 
-static bool should_copy_key(const struct dc_opt_list *listed, const json_t *class,
-                            const char *where, const char *key)
+bool dc_is_key_copied_for_class(const json_t *class, const char *where, const char *key)
 {
     struct dc_err ignored = {0};
 
+    return dc_class_uses_metadata_key(class, where, key) &&
+           dc_check_copied_key(key, &ignored) == 0;
+}
+
+static bool should_copy_key(const struct dc_opt_list *listed, const json_t *class,
+                            const char *where, const char *key)
+{
     for (size_t i = 0; i < listed->n; i++)
         if (strcmp(listed->item[i], key) == 0)
             return true;
-    return dc_class_uses_metadata_key(class, where, key) &&
-           dc_check_copied_key(key, &ignored) == 0;
+    return dc_is_key_copied_for_class(class, where, key);
 }
 
 /* Copies the required "labels" or "annotations" from `user`, without overwriting any. */

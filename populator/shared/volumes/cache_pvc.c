@@ -213,13 +213,33 @@ static json_t *copy_pvc_settings(const json_t *claim, const struct dc_copied_key
     return shape;
 }
 
+/* A path template in the StorageClass can give each value its own directory. */
+static void copy_keys_of_class(json_t *shape, const json_t *claim, const json_t *class,
+                               const char *where)
+{
+    json_t *value;
+    const char *key;
+
+    json_object_foreach (json_object_get(json_object_get(claim, "metadata"), where), key, value)
+        if (dc_is_key_copied_for_class(class, where, key))
+            (void)json_object_set(json_object_get(json_object_get(shape, "metadata"), where),
+                                  key, value);
+}
+
 /* StorageClass parameters are immutable, so hashing the UID covers them. */
 bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
                                 const struct dc_copied_keys *copied,
                                 char ret[DC_CACHE_HASH_SIZE])
 {
-    return hash_json(json_pack("[so]", dc_uid(class), copy_pvc_settings(claim, copied)), ret);
+    json_t *shape = copy_pvc_settings(claim, copied);
+
+    copy_keys_of_class(shape, claim, class, "labels");
+    copy_keys_of_class(shape, claim, class, "annotations");
+    return hash_json(json_pack("[so]", dc_uid(class), shape), ret);
 }
+
+/* Larger PVCs get no spares, so that one team cannot fill the publisher's share of the cache. */
+#define SPARE_SIZE_FACTOR 4u
 
 struct version_size {
     uint64_t bytes;   /* 0 if it is unknown. */
@@ -263,8 +283,10 @@ uint64_t dc_cache_choose_bytes(struct dc_view *view, const json_t *source, const
         return request;
     if (from_block && !to_block)
         return DC_MAX(request, dc_claim_needed_bytes(size.bytes, false));
-    return dc_json_int(source, "spec.cache.spares") > 0 ? DC_MAX(request, size.bytes)
-                                                        : size.bytes;
+    const bool gets_spares = dc_json_int(source, "spec.cache.spares") > 0 &&
+                             request <= DC_MAX(size.bytes, DC_GIB) * SPARE_SIZE_FACTOR;
+
+    return gets_spares ? DC_MAX(request, size.bytes) : size.bytes;
 }
 
 /* --- Inspecting cache PVCs --- */

@@ -102,7 +102,7 @@ bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
 /*
  * Returns the size of the cached volume for a PVC like `claim` that requests `request` bytes.
  * For a DataSource, it is at least the size of the version. One volume of exactly that size
- * serves all PVCs, unless there are spares, which must be as large as the PVCs that take them.
+ * serves all PVCs, except those that get spares, which must be as large as the PVC.
  */
 uint64_t dc_cache_choose_bytes(struct dc_view *view, const json_t *source, const json_t *claim,
                                uint64_t request);

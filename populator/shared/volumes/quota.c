@@ -239,7 +239,7 @@ static bool is_cache_synced(struct dc_view *v, enum dc_kube_kind kind)
     return dc_view_has_kind(v, kind) && dc_caches_are_synced(v->caches, kind);
 }
 
-uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim)
+uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim, uint64_t promised)
 {
     const json_t *ranges = dc_view_in_namespace(v, DC_KUBE_LIMITRANGE, dc_namespace(claim)),
                  *item;
@@ -248,6 +248,7 @@ uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim)
 
     if (!is_cache_synced(v, DC_KUBE_RESOURCEQUOTA) || !is_cache_synced(v, DC_KUBE_LIMITRANGE))
         return 0;
+    most -= DC_MIN(most, promised);
     json_array_foreach (ranges, i, item)
         most = DC_MIN(most, get_max_of_limit_range(item));
     return DC_MAX(most, get_request(claim));
@@ -255,7 +256,7 @@ uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim)
 
 bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes)
 {
-    return bytes <= dc_quota_get_max_size(v, claim);
+    return bytes <= dc_quota_get_max_size(v, claim, 0);
 }
 
 /* --- PVCs that do not exist yet --- */

@@ -11,9 +11,10 @@
 
 /*
  * Returns the size of the largest PV that the PVC may get, which is at least its request.
- * Returns 0 while quotas or LimitRanges are not known.
+ * Returns 0 while quotas or LimitRanges are not known. `promised` is space that other PVCs have
+ * been given, but that the view does not show yet.
  */
-uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim);
+uint64_t dc_quota_get_max_size(struct dc_view *v, const json_t *claim, uint64_t promised);
 /*
  * Whether the PVC may get a PV of this size. False while quotas or LimitRanges are not known.
  */
