@@ -47,6 +47,8 @@
  */
 #define FINALIZER_DELAY_MS 400
 #define CLEANUP_DELAY_MS   60000
+/* How long our finalizer waits for the scheduler to select a node for a new PVC. */
+#define SCHEDULER_MS 1000
 
 /* --- Reports --- */
 
@@ -173,10 +175,29 @@ static uint64_t get_cleanup_delay_ms(struct dc_claims *c, struct dc_entry *e,
     return dc_backlog_defer(&c->backlog, &e->backlog, o->now_ms);
 }
 
+/*
+ * A PVC is often created with its pod. If our finalizer conflicts with the scheduler's update
+ * of the PVC, the scheduler backs off, and the pod starts more than a second later.
+ */
+static uint64_t get_scheduler_delay_ms(struct dc_entry *e, const struct dc_observed *o,
+                                       const struct dc_action *action)
+{
+    if (action->kind != DC_ACT_ADD_FINALIZER || !o->class.wait_for_consumer ||
+        o->claim.selected_node[0] || o->claim.immediate)
+        return 0;
+    if (e->unscheduled_ms == 0)
+        e->unscheduled_ms = o->now_ms;
+    return SCHEDULER_MS - DC_MIN(o->now_ms - e->unscheduled_ms, (uint64_t)SCHEDULER_MS);
+}
+
 /* Returns how long to delay the action, or 0. */
 static uint64_t get_action_delay_ms(struct dc_claims *c, struct dc_entry *e,
                                     const struct dc_observed *o, const struct dc_action *action)
 {
+    const uint64_t scheduler_ms = get_scheduler_delay_ms(e, o, action);
+
+    if (scheduler_ms > 0)
+        return scheduler_ms;
     if (must_await_status_write(c, e, o->now_ms, action))
         return SETTLE_MS;
     return must_await_burst_end(c, e, o, action) ? FINALIZER_DELAY_MS

@@ -470,6 +470,25 @@ static void serve_a_stream_of_jobs_during_an_update(void)
     assert_metric("decant_controller_cache_hits_total{kind=\"spare\"} 12");
 }
 
+/* Any write of ours could make the scheduler's update of the PVC fail. */
+static void leave_a_new_pvc_to_the_scheduler(void)
+{
+    sim_allow_faults(false);
+    create_version("v1", "1Gi");
+    publish(CACHED, ON_PVC("v1"));
+    const json_t *clone = subscribe("app");
+
+    sim_settle();
+    const json_t *job = create_claim("job", clone, LATE),
+                 *idle = create_claim("idle", clone, LATE);
+
+    sim_run_for(500);
+    assert_false(sim_has_finalizer(sim_latest(job), DC_CLAIM_FINALIZER));
+    create_user("job", job, NULL);
+    await_filled(job, "v1");
+    sim_await(sim_has_finalizer(sim_latest(idle), DC_CLAIM_FINALIZER));
+}
+
 static void switch_although_both_versions_do_not_fit(void)
 {
     const json_t *datasource = follow_schedule(SPARES(2), "@yearly"), *clone = subscribe("app");
@@ -630,6 +649,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(cache_a_new_version_for_recent_users_only, 1)},
     {SCENARIO(switch_after_the_spares_are_ready, 4)},
     {SCENARIO(serve_a_stream_of_jobs_during_an_update, 1)},
+    {SCENARIO(leave_a_new_pvc_to_the_scheduler, 1), .certificates = true},
     {SCENARIO(switch_although_both_versions_do_not_fit, 1)},
     {SCENARIO(switch_although_nothing_can_be_cached, 1)},
     {SCENARIO(publish_only_requested_snapshots, 1)},

@@ -133,9 +133,10 @@ struct dc_entry {
      * referenced it, or 0.
      */
     uint64_t unheld_ms;
-    uint64_t settle_ms;   /* When the PVC began to wait for its final status update, or 0. */
-    uint64_t yield_ms;    /* When the PVC began to wait for the end of a burst, or 0. */
-    uint64_t deleting_ms; /* When the PVC was first seen terminating, or 0. */
+    uint64_t settle_ms;      /* When the PVC began to wait for its final status update, or 0. */
+    uint64_t yield_ms;       /* When the PVC began to wait for the end of a burst, or 0. */
+    uint64_t unscheduled_ms; /* When the PVC was first seen without a selected node, or 0. */
+    uint64_t deleting_ms;    /* When the PVC was first seen terminating, or 0. */
     /* Since when our attachment has waited for Kubernetes to take it over, or 0. */
     uint64_t offered_ms;
     struct dc_stall stall;
