@@ -214,26 +214,14 @@ static struct client *get_or_create_client(struct dc_agents *agents,
     return c;
 }
 
-static void add_serving_key(const json_t *pod, struct dc_keys *ret)
-{
-    char target[DC_AGENT_TARGET_SIZE];
-    struct dc_agent_pod found;
-
-    if (!dc_worker_pod_runs(pod, &found) && !dc_agent_pod_ready(pod, &found))
-        return;
-    dc_format_agent_address(&found, target);
-    dc_keys_add(ret, dc_uid(pod), target);
-}
-
 void dc_agents_close_stale_clients(struct dc_agents *agents, struct dc_view *view)
 {
-    static const struct dc_index serving = {DC_KUBE_POD, add_serving_key};
     struct client **at = &agents->clients;
 
     while (*at) {
         struct client *c = *at;
 
-        if (dc_view_count(view, &serving, c->to.pod_uid, c->to.target) > 0) {
+        if (dc_endpoint_is_served(view, &c->to)) {
             at = &c->next;
             continue;
         }

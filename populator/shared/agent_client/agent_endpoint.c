@@ -50,15 +50,24 @@ static void format_agent_name(const struct dc_runtime *rt, const json_t *pod,
         (void)snprintf(ret, DC_AGENT_NAME_SIZE, DC_GENERIC_AGENT_NAME);
 }
 
-static void add_address_key(const json_t *pod, struct dc_keys *ret)
+static void add_address_keys(const json_t *pod, struct dc_keys *ret)
 {
     char target[DC_AGENT_TARGET_SIZE];
     struct dc_agent_pod agent;
 
-    if (!dc_agent_pod_ready(pod, &agent))
+    if (!dc_worker_pod_runs(pod, &agent) && !dc_agent_pod_ready(pod, &agent))
         return;
     dc_format_agent_address(&agent, target);
     dc_keys_add(ret, NULL, target);
+    dc_keys_add(ret, dc_uid(pod), target);
+}
+
+/* Finds the pods that serve calls by their address, or by their UID and address. */
+static const struct dc_index by_address = {DC_KUBE_POD, add_address_keys};
+
+bool dc_endpoint_is_served(struct dc_view *view, const struct dc_agent_endpoint *e)
+{
+    return dc_view_count(view, &by_address, e->pod_uid, e->target) > 0;
 }
 
 /*
@@ -68,8 +77,7 @@ static void add_address_key(const json_t *pod, struct dc_keys *ret)
 static void find_rival(const struct dc_runtime *rt, const json_t *pod,
                        struct dc_agent_endpoint *e)
 {
-    const struct dc_lookup at_address = {.index = {DC_KUBE_POD, add_address_key},
-                                         .text = e->target};
+    const struct dc_lookup at_address = {.index = by_address, .text = e->target};
     char bundle[DC_BUNDLE_SIZE], of_other[DC_BUNDLE_SIZE];
     dc_autojson json_t *pods = json_array();
     const json_t *other;
@@ -80,7 +88,8 @@ static void find_rival(const struct dc_runtime *rt, const json_t *pod,
         const bool shares_secret = !dc_pod_mounts_bundle_secret(other) &&
                                    strcmp(dc_namespace(other), dc_namespace(pod)) == 0;
 
-        if (strcmp(dc_pod_bundle(other, of_other), dc_pod_bundle(pod, bundle)) != 0 &&
+        if (dc_agent_pod_ready(other, &(struct dc_agent_pod){0}) &&
+            strcmp(dc_pod_bundle(other, of_other), dc_pod_bundle(pod, bundle)) != 0 &&
             (shares_secret || strcmp(e->peer_name, DC_GENERIC_AGENT_NAME) == 0))
             (void)snprintf(e->rival, sizeof e->rival, "%s/%s", dc_namespace(other),
                            dc_name(other));

@@ -32,6 +32,8 @@ struct dc_agent_endpoint {
 struct dc_agent_endpoint dc_agent_endpoint_of(const struct dc_runtime *rt,
                                               const struct dc_agent_pod *pod);
 bool dc_is_same_endpoint(const struct dc_agent_endpoint *a, const struct dc_agent_endpoint *b);
+/* Whether the endpoint's pod still serves calls at its address. */
+bool dc_endpoint_is_served(struct dc_view *view, const struct dc_agent_endpoint *e);
 
 static inline bool dc_endpoint_is_agent(const struct dc_agent_endpoint *e)
 {

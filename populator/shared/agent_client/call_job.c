@@ -92,34 +92,36 @@ static int send_request(struct call_job *j, unsigned required_features,
 
 /* --- Agents that lack a feature --- */
 
-/* Returns false unless the request starts a fill or an export. */
-static bool get_job_identity(const ProtobufCMessage *request, const char **ret_id,
-                             int64_t *ret_generation)
+struct job_identity {
+    const char *id; /* NULL unless the request starts a fill or an export. */
+    int64_t generation;
+};
+
+static struct job_identity get_job_identity(const ProtobufCMessage *request)
 {
     if (request->descriptor == &decant__v1alpha1__start_fill_request__descriptor) {
-        *ret_id = ((const Decant__V1alpha1__StartFillRequest *)request)->fill_id;
-        *ret_generation = ((const Decant__V1alpha1__StartFillRequest *)request)->generation;
-    } else if (request->descriptor == &decant__v1alpha1__start_export_request__descriptor) {
-        *ret_id = ((const Decant__V1alpha1__StartExportRequest *)request)->export_id;
-        *ret_generation = ((const Decant__V1alpha1__StartExportRequest *)request)->generation;
-    } else {
-        return false;
+        const Decant__V1alpha1__StartFillRequest *fill = (const void *)request;
+
+        return (struct job_identity){fill->fill_id, fill->generation};
     }
-    return true;
+    if (request->descriptor == &decant__v1alpha1__start_export_request__descriptor) {
+        const Decant__V1alpha1__StartExportRequest *export = (const void *)request;
+
+        return (struct job_identity){export->export_id, export->generation};
+    }
+    return (struct job_identity){0};
 }
 
 /* Whether repeating the request only returns the status of a job that has begun. */
 static bool has_begun(const Decant__V1alpha1__ListFillsResponse *list,
                       const ProtobufCMessage *request)
 {
-    const char *id = "";
-    int64_t generation = 0;
+    const struct job_identity job = get_job_identity(request);
 
-    (void)get_job_identity(request, &id, &generation);
-    for (size_t i = 0; list && i < list->n_fills; i++) {
+    for (size_t i = 0; job.id && list && i < list->n_fills; i++) {
         const Decant__V1alpha1__FillStatus *f = list->fills[i];
 
-        if (strcmp(f->fill_id, id) == 0 && f->generation == generation)
+        if (strcmp(f->fill_id, job.id) == 0 && f->generation == job.generation)
             return !f->error || dc_err_kind_of(f->error->reason) != DC_RESTARTED;
     }
     return false;
@@ -150,7 +152,7 @@ static void handle_result(void *arg, const struct dc_err *result)
 
     j->answer.err = *result;
     if (dc_err_problem(result) != DC_PROBLEM_NEEDS_WORKER || !j->request ||
-        !get_job_identity(j->request, &(const char *){NULL}, &(int64_t){0}))
+        !get_job_identity(j->request).id)
         end_job(j, result);
     else if (dc_agents_call(j->agents, &j->endpoint, "ListFills", &request.base, LIST_MS,
                             &events, &j->call, &err) != 0)
@@ -162,7 +164,7 @@ static int send_if_supported(struct call_job *j, struct dc_err *err)
     const int rc = send_request(j, dc_find_required_features(j->request), handle_result, err);
 
     /* Other requests are sent only once, so drop their credentials before a long call. */
-    if (!get_job_identity(j->request, &(const char *){NULL}, &(int64_t){0}))
+    if (!get_job_identity(j->request).id)
         protobuf_c_message_free_unpacked(dc_steal(j->request), NULL);
     return rc;
 }
