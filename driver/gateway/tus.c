@@ -20,27 +20,48 @@
 #include "base/crypto/digest.h"
 #include "base/num.h"
 #include "base/system/required_memory.h"
+#include "base/text/buf.h"
 #include "base/text/hex.h"
 #include "decant/cleanup.h"
 #include "gateway/request.h"
 
-#define VERSION      "1.0.0"
-#define CHUNK_TYPE   "application/offset+octet-stream"
-#define CHECKED_MAX  (16 * DC_MIB)
-#define METADATA_MAX 2048 /* Limit for Upload-Metadata. Percent-encoding can triple it. */
+#define VERSION        "1.0.0"
+#define CHUNK_TYPE     "application/offset+octet-stream"
+#define CHECKED_MAX    (16 * DC_MIB)
+#define METADATA_MAX   2048 /* Limit for Upload-Metadata. Percent-encoding can triple it. */
+#define ALGORITHMS_MAX 64   /* Bytes of Tus-Checksum-Algorithm. */
 enum { PRECONDITION_FAILED = 412, CHECKSUM_MISMATCH = 460 };
+
+/* Lists the checksum algorithms that work here. FIPS mode rules out some. */
+static void list_algorithms(struct dc_buf *ret)
+{
+    static const char *const names[] = {"sha1", "sha256", "sha512", "md5"};
+
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        struct dc_digest *d = NULL;
+
+        if (dc_digest_new(names[i], &d, &(struct dc_err){0}) == 0)
+            (void)dc_buf_addf(ret, "%s%s", ret->len > 0 ? "," : "", names[i]);
+        dc_digest_free(d);
+    }
+}
 
 void dc_gw_tus_options(struct dc_gw_request *r)
 {
-    dc_gw_reply_empty(
-        r, 204,
-        "Tus-Version: " VERSION "\r\n"
-        "Tus-Extension: creation,checksum,termination\r\n"
-        "Tus-Checksum-Algorithm: sha1,sha256,sha512,md5\r\n"
-        "Access-Control-Allow-Methods: OPTIONS, POST, HEAD, PATCH, DELETE, PUT\r\n"
-        "Access-Control-Allow-Headers: Authorization, Content-Type, "
-        "Content-Range, Tus-Resumable, Upload-Checksum, Upload-Length, "
-        "Upload-Metadata, Upload-Offset, X-HTTP-Method-Override\r\n");
+    dc_autobuf struct dc_buf algorithms = DC_BUF(ALGORITHMS_MAX);
+
+    list_algorithms(&algorithms);
+    dc_autofree char *headers =
+        dc_xasprintf("Tus-Version: " VERSION "\r\n"
+                     "Tus-Extension: creation,checksum,termination\r\n"
+                     "Tus-Checksum-Algorithm: %s\r\n"
+                     "Access-Control-Allow-Methods: OPTIONS, POST, HEAD, PATCH, DELETE, PUT\r\n"
+                     "Access-Control-Allow-Headers: Authorization, Content-Type, "
+                     "Content-Range, Tus-Resumable, Upload-Checksum, Upload-Length, "
+                     "Upload-Metadata, Upload-Offset, X-HTTP-Method-Override\r\n",
+                     algorithms.len > 0 ? algorithms.data : "");
+
+    dc_gw_reply_empty(r, 204, headers);
 }
 
 static const char *get_effective_method(const struct dc_gw_request *r)
