@@ -227,8 +227,14 @@ void cli_check_optional_controllers(const struct cli_observation *s, struct cli_
 
 /* --- The gateway's webhook and APIService --- */
 
-#define REMOVE \
-    "set cdi.enabled=false in the chart, or run: kubectl delete -k deploy/cdi/virtctl"
+/*
+ * These delete only the object that was found to be Decant's. Deleting all of deploy/cdi/virtctl
+ * would also remove a real CDI's APIService, which has the same name.
+ */
+#define REMOVE_WEBHOOKS "kubectl delete mutatingwebhookconfiguration " DC_UPLOAD_WEBHOOK
+#define REMOVE_API                                                \
+    "set cdi.enabled=false in the chart, or run: kubectl delete " \
+    "apiservice " DC_UPLOAD_API_SERVICE
 
 static bool lacks_ca_bundle(const json_t *configuration)
 {
@@ -278,7 +284,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
     dc_autofree char *advice = advise_on_unavailable_api(s);
 
     if (has_hooks && is_left)
-        cli_add_finding(f, CLI_WRONG, "webhooks", REMOVE,
+        cli_add_finding(f, CLI_WRONG, "webhooks", REMOVE_WEBHOOKS,
                         "webhook " DC_UPLOAD_WEBHOOK
                         " is left over: Decant serves no DataVolumes, and it rejects or "
                         "changes PVCs with CDI's annotations");
@@ -289,7 +295,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
                         "webhook " DC_UPLOAD_WEBHOOK
                         " has no caBundle, so it rejects PVCs with CDI's annotations");
     if (has_api && (is_left || !dc_json_has_condition(api->body, "Available")))
-        cli_add_finding(f, CLI_WRONG, "webhooks", is_left ? REMOVE : advice,
+        cli_add_finding(f, CLI_WRONG, "webhooks", is_left ? REMOVE_API : advice,
                         "APIService " DC_UPLOAD_API_SERVICE
                         " is %s; while it is unavailable, no namespace is deleted completely",
                         is_left ? "left over" : "unavailable");

@@ -545,6 +545,8 @@ static const struct {
      "exports is off: CRD volumeexports.protection.decant.dev is not installed"},
     {BESIDE_CDI, CLI_OK, 0, "crds", "serve v1alpha1"},
     {BESIDE_CDI_BY_MISTAKE, CLI_WRONG, 1, "webhooks", "decant-upload-targets is left over"},
+    {BESIDE_CDI_BY_MISTAKE, CLI_WRONG, 1, "webhooks",
+     "kubectl delete mutatingwebhookconfiguration decant-upload-targets"},
     {BESIDE_CDI_BY_MISTAKE, CLI_NOTE, 1, "controller",
      "profiles is off: CRD cdis.cdi.kubevirt.io belongs to another project"},
     {ROLES_MISSING, CLI_NOTE, 0, "controller",
