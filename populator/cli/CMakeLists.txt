@@ -48,7 +48,7 @@ decant_library(cli
         doctor/class_test/host_directory.c doctor/class_test/objects.c doctor/class_test/pods_and_commands.c
         doctor/class_test/refusals.c doctor/class_test/report.c doctor/class_test/second_attempt.c
         doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
-        populate/clone.c populate/import.c populate/populate.c populate/retry.c populate/verify_content.c
+        populate/clone.c populate/import.c populate/populate.c populate/retry.c populate/single_node.c populate/verify_content.c
         protect/backups/options.c
         status/kept_volumes.c status/list_caches.c status/protection_watch.c status/status.c
         status/status_protection.c status/status_table.c

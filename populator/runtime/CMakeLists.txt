@@ -15,5 +15,5 @@ decant_library(runtime CONVERSION
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/fast_paths.c
         storage/kept_inventory.c storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/restored_claim.c storage/snapshot_trust.c storage/storage_class.c
-        storage/traits.c storage/view_protection.c storage/views.c storage/volume_snapshots.c
+        storage/traits.c storage/view_protection.c storage/views.c storage/volume_node.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

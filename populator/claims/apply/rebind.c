@@ -26,6 +26,7 @@
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/restored_claim.h"
 #include "runtime/storage/snapshot_trust.h"
+#include "runtime/storage/volume_node.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/source_spec.h"
 
@@ -167,6 +168,7 @@ static json_t *make_missing_annotations(const struct dc_observation *s)
     const char *loss = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_NOT_PRESERVED);
     const char *const wanted[][2] = {
         {DC_ANNOTATION_LINEAGE, json_string_value(lineage)},
+        {DC_ANNOTATION_ONLY_NODE, dc_find_only_node(s->claim, s->volume)},
         {DC_ANNOTATION_NOT_PRESERVED, loss ? loss : s->observed.volume.not_preserved}};
     json_t *annotations = make_content_annotation(s);
 

@@ -15,6 +15,7 @@
 #include "cli/common/stale_failure.h"
 #include "cli/common/storage_warnings.h"
 #include "cli/common/wait.h"
+#include "cli/populate/single_node.h"
 #include "cli/populate/verify_content.h"
 #include "kube/object.h"
 #include "kube/patch.h"
@@ -103,6 +104,8 @@ static enum cli_progress check_content(struct cli_population *p, const json_t *c
 
     if (progress == CLI_DONE && loss)
         cli_notify(s, "check the files, because %s", loss);
+    if (progress == CLI_DONE)
+        cli_warn_about_single_node(s, claim);
     if (progress != CLI_DONE || !p->was_bound)
         return progress;
     if (p->pvc.source_kind == DC_KUBE_IMPORT && cli_verify_version(s, claim, p->spec, err) != 0)

@@ -15,6 +15,7 @@
 #include "cli/common/text_output.h"
 #include "copy/progress.h"
 #include "kube/object.h"
+#include "runtime/storage/volume_node.h"
 #include "shared/source_spec/content_record.h"
 
 enum {
@@ -213,8 +214,8 @@ static void write_content(const struct cli_claim *c, struct dc_buf *out)
 }
 
 /*
- * Return why the PVC is stuck, waiting or outdated, or else its last error, or NULL. The caller
- * frees the text.
+ * Return why the PVC is stuck, waiting, outdated or limited to one node, or else its last
+ * error, or NULL. The caller frees the text.
  */
 static char *format_detail(const struct cli_claim *c)
 {
@@ -227,7 +228,13 @@ static char *format_detail(const struct cli_claim *c)
         return dc_xasprintf("%s: %s", c->reason, c->message);
     if (!cli_claim_is_done(c) && c->last_error[0])
         return dc_xasprintf("last error: %s", c->last_error);
-    return cli_claim_is_done(c) ? describe_outdated_content(c) : NULL;
+    if (!cli_claim_is_done(c))
+        return NULL;
+    const char *node = dc_json_annotation(c->pvc, DC_ANNOTATION_ONLY_NODE);
+    char *outdated = describe_outdated_content(c);
+
+    return outdated || !node ? outdated
+                             : dc_xasprintf("only pods on node %s can use this PVC", node);
 }
 
 static void write_summary(const struct cli_claim *claims, size_t n, struct dc_buf *out)

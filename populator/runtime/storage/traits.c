@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "kube/object.h"
+#include "runtime/storage/volume_node.h"
 
 static unsigned find_access_mode(const char *word, size_t length)
 {
@@ -351,27 +352,6 @@ static bool is_formatted_disk(const json_t *volume)
     return is_disk_file_system(dc_json_str(volume, "spec.csi.fsType"));
 }
 
-static bool identifies_node(const char *label)
-{
-    static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
-    const char *slash = strrchr(label, '/');
-
-    return dc_strings_contain(names, DC_LEN(names), slash ? slash + 1 : label);
-}
-
-static bool selects_nodes_by_name(const json_t *volume)
-{
-    const json_t *term = json_array_get(
-                     dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms"), 0),
-                 *expression;
-    size_t i;
-
-    json_array_foreach (json_object_get(term, "matchExpressions"), i, expression)
-        if (identifies_node(dc_json_text_or_empty(expression, "key")))
-            return true;
-    return json_array_size(json_object_get(term, "matchFields")) > 0;
-}
-
 /* vSphere's CSI driver also manages in-tree volumes that have no StorageClass. */
 static const char *find_provisioner(const json_t *volume, const json_t *class)
 {
@@ -438,7 +418,7 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
     struct dc_storage_traits traits = resolve_traits(facts, class, csi_drivers);
 
     traits.safe_duplicates = judge_duplicates(volume, class, csi_drivers);
-    if (traits.lifetime == DC_LIFETIME_UNKNOWN && selects_nodes_by_name(volume))
+    if (traits.lifetime == DC_LIFETIME_UNKNOWN && dc_volume_selects_nodes_by_name(volume))
         traits.lifetime = DC_LOST_WITH_NODE;
     /*
      * The PV's own StorageClass is gone, and may have declared that snapshots need their

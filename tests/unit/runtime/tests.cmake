@@ -26,3 +26,4 @@ target_compile_definitions(test_driver_table PRIVATE
     PAGE="${PROJECT_SOURCE_DIR}/deploy/docs/reference/storage-drivers.md")
 decant_scene_test(runtime_claim_selector decant_runtime)
 decant_scene_test(runtime_dependents decant_runtime)
+decant_scene_test(runtime_volume_node decant_runtime)
