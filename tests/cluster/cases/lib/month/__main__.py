@@ -4,7 +4,8 @@
 usage: month SEED WORK-DIRECTORY
 
 On each working day, every team does one task while one incident happens, and checks its data in the evening. Each half
-of the month has every task and every incident. The seed decides their order, their options and their timing.
+of the month has every task and every incident. The seed decides their order, their options and their timing. The team
+`builds` works only in the second half, in a fixed order.
 """
 import concurrent.futures
 import functools
@@ -14,6 +15,7 @@ import signal
 import sys
 
 import controls
+from builds import Builds
 from commands import Failure, eventually, log
 from databases import Books, Shop
 from media import Media
@@ -53,14 +55,15 @@ def live_day(teams, operations, chance, incident, tasks):
     operations.containers.check()
 
 
-def live_month(teams, operations, chance):
+def live_month(teams, builds, operations, chance):
     shop, books, media = teams
     operations.install()
     run_together(*(team.begin for team in teams))
     days = plan_days(teams, operations, chance)
     upgrade_day = (operations.upgrade, chance.choice([shop.move, shop.restore_backup, shop.back_up]),
                    chance.choice([books.move, books.restore_backup, books.back_up]), media.import_disk)
-    days.insert(len(days) // 2, upgrade_day)
+    half = len(days) // 2
+    days = [*days[:half], upgrade_day, *((*day, task) for day, task in zip(days[half:], builds.plan_days(), strict=True))]
     for number, (incident, *tasks) in enumerate(days, 1):
         log("month", f"--- day {number}: {', '.join(task.__name__ for task in tasks)}")
         live_day(teams, operations, chance, incident, tasks)
@@ -76,7 +79,7 @@ def live_month(teams, operations, chance):
     run_together(lambda: controls.damage_database(shop), lambda: controls.damage_workload(books), lambda: controls.damage_files(media))
 
     log("month", "--- the namespaces are deleted")
-    for team in teams:
+    for team in (*teams, builds):
         team.end()
     operations.delete("namespace", *operations.namespaces)
     eventually(operations.check_nothing_left)
@@ -86,10 +89,10 @@ def live_month(teams, operations, chance):
 
 def main(seed, work):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("the month was interrupted"))
-    operations = Operations(work, [namespace_of(name) for name in ("shop", "books", "media")])
+    operations = Operations(work, [namespace_of(name) for name in ("shop", "books", "media", "builds", "platform")])
     teams = [Shop("shop", seed, operations), Books("books", seed, operations), Media("media", seed, operations, work)]
     try:
-        live_month(teams, operations, random.Random(seed))
+        live_month(teams, Builds("builds", seed, operations), operations, random.Random(seed))
     except Failure as failure:
         operations.print_state()
         sys.exit(f"FAILED: {failure}\nTo repeat this month: MONTH_SEED={seed} tests/cluster/cases/run node_month")
