@@ -366,7 +366,7 @@ bool dc_metrics_has_overflowed(struct dc_metrics *m)
 
 void dc_series_add(struct dc_series *s, uint64_t n)
 {
-    assert(s->metric->kind == DC_METRIC_COUNTER);
+    assert(s->metric->kind != DC_METRIC_HISTOGRAM);
     atomic_fetch_add_explicit(&s->n, n, memory_order_relaxed);
 }
 

@@ -96,7 +96,7 @@ void dc_family_clear(struct dc_family *family);
 /* Returns true if any family has overflowed into its "other" series. */
 bool dc_metrics_has_overflowed(struct dc_metrics *m);
 
-void dc_series_add(struct dc_series *s, uint64_t n);     /* For counters. */
+void dc_series_add(struct dc_series *s, uint64_t n);     /* For counters and gauges. */
 void dc_series_set(struct dc_series *s, uint64_t n);     /* For gauges. */
 void dc_series_observe(struct dc_series *s, uint64_t n); /* For histograms. */
 

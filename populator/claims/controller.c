@@ -238,9 +238,15 @@ static void update_claim_gauges(void *context)
                                 .agents_ready = dc_count_all_agents(&view, true)};
     size_t states[DC_STATES] = {0};
 
-    for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
-        s.claims[dc_population_phase(c, dc_work_key(e))]++;
-        states[dc_population_state(c, dc_work_key(e), view.wall_ms)]++;
+    dc_claims_metrics_clear_namespaces(c->metrics);
+    for (const struct dc_entry *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
+        const enum dc_phase phase = dc_population_phase(c, dc_work_key(e));
+        const enum dc_state state = dc_population_state(c, dc_work_key(e), view.wall_ms);
+
+        s.claims[phase]++;
+        states[state]++;
+        if (e->ns)
+            dc_claims_metrics_add_to_namespace(c->metrics, e->ns, phase, state);
     }
     s.misconfigured = dc_work_is_active(c->work) ? dc_count_misconfigured_claims(&view) : 0;
     s.stuck = states[DC_STATE_STUCK];

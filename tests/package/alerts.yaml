@@ -1,5 +1,5 @@
-# What must ring, and what must not. An interval is a minute.
-rule_files: [rules.yaml]
+# What must ring, and what must not. An interval is a minute. The series are written as the programs export them:
+# lib/scrape_modes.py adds the labels that Prometheus does, with and without honor_labels.
 evaluation_interval: 1m
 tests:
   - name: all is well
@@ -167,6 +167,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DecantVolumesKept", reason="MaybeShared"}', value: 1}
   - name: kept volumes pile up
+    only: DecantKeptVolumesPileUp
     interval: 5m
     input_series:
       - {series: 'decant_controller_leading{pod="a"}', values: '1x600'}
@@ -223,6 +224,59 @@ tests:
       - expr: count(ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
         eval_time: 50m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: a team's workload stays stopped after the controller has died, and the total does not double the alert
+    interval: 1m
+    input_series:
+      - {series: 'decant_workload_restart_deadline_timestamp_seconds{pod="a"}', values: '600x5 2400x25 stale'}
+      - {series: 'decant_namespace_restart_deadline_timestamp_seconds{pod="a",namespace="done"}', values: '600x5 0x10 stale'}
+      - {series: 'decant_namespace_restart_deadline_timestamp_seconds{pod="a",namespace="just-done"}', values: '_x25 2400x3 0 stale'}
+      - {series: 'decant_namespace_restart_deadline_timestamp_seconds{pod="a",namespace="down"}', values: '2400x30 stale'}
+      # The next controller ends the stop before its first scrape, so it never reports that namespace. It dies too.
+      - {series: 'decant_workload_restart_deadline_timestamp_seconds{pod="b"}', values: '_x60 0x10 stale'}
+    alert_rule_test:
+      - {eval_time: 39m, alertname: DecantWorkloadStopped, exp_alerts: []}
+      - {eval_time: 61m, alertname: DecantWorkloadStopped, exp_alerts: []}
+      - {eval_time: 85m, alertname: DecantWorkloadStopped, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (namespace, scope) (ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
+        eval_time: 55m
+        exp_samples: [{labels: '{namespace="down"}', value: 1}]
+  - name: the total of stopped workloads takes over when the named scrape fails
+    interval: 1m
+    input_series:
+      - {series: 'decant_workload_restart_deadline_timestamp_seconds{pod="a"}', values: '60x30'}
+      - {series: 'decant_namespace_restart_deadline_timestamp_seconds{pod="a",namespace="down"}', values: '60x10 stale'}
+    promql_expr_test:
+      - expr: count by (namespace, scope) (ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
+        eval_time: 9m
+        exp_samples: [{labels: '{namespace="down"}', value: 1}]
+      - expr: count by (namespace, scope) (ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
+        eval_time: 20m
+        exp_samples: [{labels: '{scope="cluster"}', value: 1}]
+  - name: failures of PVCs, objects and exports alert once for their team, unless they are brief
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_leading{pod="a"}', values: '1x60'}
+      - {series: 'decant_controller_claims{pod="a",phase="Failed"}', values: '3x60'}
+      - {series: 'decant_controller_stuck_claims{pod="a"}', values: '1x37 0 1x21'}
+      - {series: 'decant_controller_objects{kind="Import",state="stuck"}', values: '1x37 0 1x21'}
+      - {series: 'decant_controller_export_schedules{pod="a",state="failing"}', values: '1x60'}
+      - {series: 'decant_namespace_failed_claims{namespace="shop"}', values: '3x60'}
+      - {series: 'decant_namespace_stuck_claims{namespace="shop"}', values: '1x37 stale 1x21'}
+      - {series: 'decant_namespace_stuck_objects{namespace="shop",kind="Import"}', values: '1x37 stale 1x21'}
+      - {series: 'decant_backup_failing{namespace="shop",name="db"}', values: '1x60'}
+      - {series: 'decant_namespace_failed_claims{namespace="brief"}', values: '_x37 1x2 stale'}
+      - {series: 'decant_namespace_stuck_claims{namespace="brief"}', values: '_x37 1 stale'}
+      - {series: 'decant_namespace_stuck_objects{namespace="brief",kind="Import"}', values: '_x36 1 stale'}
+      - {series: 'decant_backup_failing{namespace="brief",name="db"}', values: '0x20 1x39'}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, scope) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="DecantClaimsFailed", namespace="shop"}', value: 1}
+          - {labels: '{alertname="DecantClaimsStuck", namespace="shop"}', value: 1}
+          - {labels: '{alertname="DecantObjectsStuck", namespace="shop"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotsNotStored", namespace="shop"}', value: 1}
   - name: a failing pod alerts soon, and a slow start or a refused schedule after half an hour
     interval: 1m
     input_series:
@@ -351,6 +405,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DecantWorkloadNotReady", scope="cluster"}', value: 1}
   - name: the total of kept volumes alerts without the named metrics
+    only: DecantKeptVolumesPileUp
     interval: 4m
     input_series:
       - {series: 'decant_controller_affected_objects{pod="a",problem="many_kept_bytes"}', values: '1x730'}
@@ -363,6 +418,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DecantKeptVolumesPileUp", scope="cluster"}', value: 1}
   - name: the total of kept volumes does not double the named alert
+    only: DecantKeptVolumesPileUp
     interval: 4m
     input_series:
       - {series: 'decant_controller_affected_objects{pod="a",problem="many_kept_volumes"}', values: '1x730'}

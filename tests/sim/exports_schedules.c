@@ -262,14 +262,18 @@ void reports_a_schedules_backups_in_metrics(void)
     assert_string_equal(get_metric("last_success", "test"), "0");
     assert_in_range(strtoll(get_metric("last_capture", "shop"), NULL, 10), 1,
                     strtoll(get_metric("last_success", "shop"), NULL, 10) - 1);
+    assert_non_null(strstr(sim_metrics(), "_failing{namespace=\"shop\",name=\"db\"} 0\n"));
 
     sim_patch_status(schedule,
                      "{conditions: [{type: Scheduled, status: 'False', reason: Failing, "
                      "message: none, lastTransitionTime: '%s'}]}",
                      sim_timestamp());
     sim_within(2 * SIM_SECOND, export_is(export, "Scheduled", "SourceNotReady"));
+    sim_within(2 * SIM_SECOND,
+               strstr(sim_metrics(), "_failing{namespace=\"shop\",name=\"db\"} 1\n"));
     sim_delete(export);
     sim_run_for(SIM_MINUTE);
+    assert_null(strstr(sim_metrics(), "_failing{namespace=\"shop\""));
     assert_null(get_metric("last_success", "shop"));
     assert_non_null(get_metric("last_success", "test"));
 }

@@ -108,11 +108,20 @@ static void report_stuck_until_recovery(void)
     sim_await(is_failing(claim));
     assert_true(counts_stuck(0));
     await_stuck(6);
+    assert_non_null(strstr(sim_metrics(), "_stuck_claims{namespace=\"app\"} 1\n"));
     sim_within(SIM_MINUTE, counts_objects("Import", "stuck", 1));
+    assert_non_null(
+        strstr(sim_metrics(), "_stuck_objects{namespace=\"app\",kind=\"Import\"} 1\n"));
     sim_source(URL)->http_status = 0;
     await_filled(claim, URL);
     assert_true(counts_stuck(0));
+    assert_null(strstr(sim_metrics(), "decant_namespace_stuck_claims"));
     sim_require_if_calm(!is_failing(claim));
+    for (unsigned minutes = 0; !counts_objects("Import", "stuck", 0); minutes++) {
+        assert_true(minutes < 60);
+        sim_run_for(SIM_MINUTE);
+    }
+    assert_null(strstr(sim_metrics(), "decant_namespace_stuck_objects"));
 }
 
 static bool reject_fills(struct sim_call *call)

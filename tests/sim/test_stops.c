@@ -662,6 +662,22 @@ static void full_node(void)
     expect_failed_start("Unschedulable");
 }
 
+#define DEADLINE "_restart_deadline_timestamp_seconds{namespace=\"" NS "\"} "
+
+/* The namespace's series reports 0 before it disappears, unless the controller crashes. */
+static void scrapes(void)
+{
+    start();
+    await_last_stop();
+    sim_require_if_calm(strstr(sim_metrics(), DEADLINE "17"));
+    expect_success();
+    (void)sim_metrics();
+    sim_run_for(9 * SIM_MINUTE);
+    sim_require_if_calm(strstr(sim_metrics(), DEADLINE "0\n"));
+    sim_run_for(2 * SIM_MINUTE);
+    sim_require_if_calm(!strstr(sim_metrics(), DEADLINE));
+}
+
 static void slow_start(void)
 {
     keep_pods_from_starting("{phase: Pending}");
@@ -703,6 +719,7 @@ static const struct {
     DISTURBANCE(other_backups_on_the_node, SNAPSHOT | MOVE),
     DISTURBANCE(operator_and_job, ALL),
     DISTURBANCE(cancellation_without_controller, ALL),
+    DISTURBANCE(scrapes, SNAPSHOT | RESTORE),
     DISTURBANCE(finalizer_during_the_stop, SWAPS),
     DISTURBANCE(upgrade_before_scaling_down, SNAPSHOT | MOVE | RESTORE),
     DISTURBANCE(upgrade_after_scaling_down, ALL),

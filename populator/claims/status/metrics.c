@@ -26,6 +26,8 @@ enum claims_metric {
     SHARED_PODS,
     KEPT_VOLUMES,
     STUCK,
+    FAILED_BY_NAMESPACE,
+    STUCK_BY_NAMESPACE,
     MISCONFIGURED,
     PROBLEMS,
     N_FAMILIES,
@@ -39,6 +41,17 @@ static const struct dc_metric families[N_FAMILIES] = {
     [STUCK] = {.name = "decant_controller_stuck_claims",
                .help = "PVCs that have been failing for five minutes without progress.",
                .kind = DC_METRIC_GAUGE},
+    [FAILED_BY_NAMESPACE] = {.name = "decant_namespace_failed_claims",
+                             .help =
+                                 "PVCs in the phase Failed, for each namespace that has any.",
+                             .kind = DC_METRIC_GAUGE,
+                             .labels = {"namespace"},
+                             .series_max = DC_NAMESPACE_SERIES_MAX},
+    [STUCK_BY_NAMESPACE] = {.name = "decant_namespace_stuck_claims",
+                            .help = "Stuck PVCs, for each namespace that has any.",
+                            .kind = DC_METRIC_GAUGE,
+                            .labels = {"namespace"},
+                            .series_max = DC_NAMESPACE_SERIES_MAX},
     [MISCONFIGURED] = {.name = "decant_controller_misconfigured_claims",
                        .help =
                            "PVCs whose data source is invalid, or was ignored by Kubernetes.",
@@ -255,6 +268,21 @@ void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims)
 }
 
 /* --- Gauges --- */
+
+void dc_claims_metrics_clear_namespaces(struct dc_claims_metrics *m)
+{
+    dc_family_clear(m->family[FAILED_BY_NAMESPACE]);
+    dc_family_clear(m->family[STUCK_BY_NAMESPACE]);
+}
+
+void dc_claims_metrics_add_to_namespace(struct dc_claims_metrics *m, const char *ns,
+                                        enum dc_phase phase, enum dc_state state)
+{
+    if (phase == DC_PHASE_Failed)
+        dc_series_add(dc_series_of(m->family[FAILED_BY_NAMESPACE], ns), 1);
+    if (state == DC_STATE_STUCK)
+        dc_series_add(dc_series_of(m->family[STUCK_BY_NAMESPACE], ns), 1);
+}
 
 void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state)
 {

@@ -15,6 +15,7 @@
 #include "decant/err.h"
 #include "plan/plan.h"
 #include "runtime/process/metrics.h"
+#include "runtime/progress_state.h"
 #include "runtime/storage/kept_volume.h"
 
 struct dc_claims_metrics;
@@ -78,3 +79,11 @@ struct dc_claims_state {
     size_t kept_volumes[DC_KEPT_VOLUME_REASONS];
 };
 void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state);
+
+/*
+ * Before each scrape, call the first function once, and then the second for every PVC. Only a
+ * namespace with a failed or stuck PVC gets a series.
+ */
+void dc_claims_metrics_clear_namespaces(struct dc_claims_metrics *m);
+void dc_claims_metrics_add_to_namespace(struct dc_claims_metrics *m, const char *ns,
+                                        enum dc_phase phase, enum dc_state state);

@@ -87,6 +87,14 @@ static const struct dc_metric schedules = {
 /* Enough metric series for the scheduled exports of a large cluster. */
 #define SCHEDULES_MAX 10000
 
+static const struct dc_metric failing_exports = {
+    .name = "decant_backup_failing",
+    .help = "1 if a VolumeExport of a schedule has a reason other than OnSchedule, else 0.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
 static const struct dc_metric last_backups = {
     .name = "decant_backup_last_success_timestamp_seconds",
     .help = "When a VolumeExport of a schedule last stored a complete backup; 0: never.",
@@ -250,16 +258,21 @@ static void measure_schedules(void *context)
     dc_family_clear(c->ambiguous);
     dc_family_clear(c->last_copy_bytes);
     dc_family_clear(c->unreadable);
+    dc_family_clear(c->failing);
     json_array_foreach (all, i, export) {
-        const json_t *ready = dc_json_condition(export, "Ready");
+        const bool is_on_schedule =
+            dc_json_text_is(dc_json_condition(export, "Ready"), "reason", DC_EX_ON_SCHEDULE);
 
         if (dc_json_is_deleting(export) || !dc_ex_expects_schedule(export))
             continue;
         measure_backups(c, export);
         measure_drills(c, export);
         measure_histories(c, export);
-        if (dc_ex_is_scheduled(export))
-            *(dc_json_text_is(ready, "reason", DC_EX_ON_SCHEDULE) ? &good : &failing) += 1;
+        if (!dc_ex_is_scheduled(export))
+            continue;
+        *(is_on_schedule ? &good : &failing) += 1;
+        dc_series_set(dc_series_of(c->failing, dc_namespace(export), dc_name(export)),
+                      !is_on_schedule);
     }
     dc_series_set(dc_series_of(c->schedules, "good"), good);
     dc_series_set(dc_series_of(c->schedules, "failing"), failing);
@@ -278,6 +291,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->settings = settings;
     dc_token_exchanges_init(&c->credentials, rt, &c->settings->token_services);
     if (dc_metrics_add(rt->metrics->all, &schedules, &c->schedules, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &failing_exports, &c->failing, err) != 0 ||
         dc_coverage_metrics_init(&c->coverage, rt->metrics->all, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_captures, &c->last_captures, err) != 0 ||

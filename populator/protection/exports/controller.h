@@ -32,7 +32,7 @@ struct dc_ex_context {
     struct dc_coverage_metrics coverage;
     struct dc_family *schedules, *last_backups, *last_captures, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
-    struct dc_family *ambiguous, *degraded, *last_copy_bytes;
+    struct dc_family *ambiguous, *degraded, *last_copy_bytes, *failing;
 };
 
 /* Values of view->step, which identify the request that a response belongs to. */

@@ -28,6 +28,21 @@ static const struct dc_metric restart_deadline = {
     .kind = DC_METRIC_GAUGE,
 };
 
+static const struct dc_metric namespace_deadlines = {
+    .name = "decant_namespace_restart_deadline_timestamp_seconds",
+    .help = "The earliest time by which Decant should start a workload that it has stopped in "
+            "a namespace; 0 for a while after the last one was started.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace"},
+    .series_max = DC_NAMESPACE_SERIES_MAX,
+};
+
+/*
+ * DecantWorkloadStopped remembers a namespace's last deadline, so the series reports 0 for this
+ * long before it disappears. That lets every scraper see the 0, even after failed scrapes.
+ */
+#define ZERO_DEADLINE_MS 600000
+
 /* Schedules beyond this number share one metric series. */
 #define SERIES_MAX 10000
 
@@ -124,6 +139,38 @@ static void measure_exceptions(struct dc_view *v, struct dc_family *family,
     }
 }
 
+static void measure_restart_deadlines(const struct dc_ws_context *c, struct dc_view *v)
+{
+    dc_autojson json_t *deadlines = dc_ws_find_restart_deadlines(v);
+    const json_int_t now_ms = (json_int_t)v->now_ms;
+    uint64_t earliest_s = 0;
+    const char *ns;
+    json_t *value;
+    void *next;
+
+    dc_family_clear(c->namespace_deadlines);
+    json_object_foreach (deadlines, ns, value) {
+        const uint64_t deadline_s = (uint64_t)json_integer_value(value);
+
+        earliest_s = earliest_s > 0 ? DC_MIN(earliest_s, deadline_s) : deadline_s;
+        dc_series_set(dc_series_of(c->namespace_deadlines, ns), deadline_s);
+        (void)dc_json_put(c->restart_times, ns, json_null());
+    }
+    dc_series_set(dc_series_of(c->restart_deadline), earliest_s);
+    json_object_foreach_safe (c->restart_times, next, ns, value) {
+        const json_int_t since_ms = json_is_null(value) ? now_ms : json_integer_value(value);
+
+        if (json_object_get(deadlines, ns))
+            continue;
+        if (now_ms - since_ms > ZERO_DEADLINE_MS) {
+            (void)json_object_del(c->restart_times, ns);
+            continue;
+        }
+        (void)dc_json_put(c->restart_times, ns, json_integer(since_ms));
+        dc_series_set(dc_series_of(c->namespace_deadlines, ns), 0);
+    }
+}
+
 /*
  * Computes the gauges from each schedule's status, so that a standby controller reports the
  * same values. A schedule without a status appears overdue.
@@ -149,7 +196,7 @@ static void measure_schedules(void *context)
             dc_series_set(dc_series_of(c->gauges[g], dc_namespace(schedule), dc_name(schedule)),
                           (uint64_t)DC_MAX(values[g], 0));
     }
-    dc_series_set(dc_series_of(c->restart_deadline), (uint64_t)dc_ws_find_restart_deadline(&v));
+    measure_restart_deadlines(c, &v);
     dc_family_clear(c->not_ready);
     measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADSNAPSHOT);
     measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADRESTORE);
@@ -177,10 +224,13 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     (void)settings;
     c->work = work;
+    c->restart_times = json_object();
     c->runner = (struct dc_ws_runner){
         .loop = rt->loop, .kube = rt->kube, .changed = on_hooks, .arg = c};
     if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &restart_deadline, &c->restart_deadline, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &namespace_deadlines, &c->namespace_deadlines, err) !=
+            0 ||
         dc_metrics_add(rt->metrics->all, &not_ready, &c->not_ready, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &exceptions, &c->exceptions, err) != 0 ||
         dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
@@ -195,6 +245,7 @@ static void close_context(void *context)
     struct dc_ws_context *c = context;
 
     dc_ws_runner_done(&c->runner);
+    json_decref(c->restart_times);
 }
 
 /*

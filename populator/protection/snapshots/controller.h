@@ -20,8 +20,13 @@ enum { DC_WS_LAST_SUCCESS, DC_WS_DEADLINE, DC_WS_SUSPENDED, DC_WS_LAST_FAILED, D
 struct dc_ws_context {
     struct dc_work *work;
     struct dc_ws_runner runner;
-    struct dc_family *finished, *restart_deadline, *not_ready, *exceptions,
-        *gauges[DC_WS_GAUGES];
+    struct dc_family *finished, *not_ready, *exceptions, *gauges[DC_WS_GAUGES];
+    struct dc_family *restart_deadline, *namespace_deadlines;
+    /*
+     * Maps each namespace that has a series in `namespace_deadlines` to the time in ms at which
+     * it first reported 0, or to null while a workload is stopped.
+     */
+    json_t *restart_times;
 };
 
 /* A snapshot subscribes to this topic while it waits for another snapshot's hooks. */

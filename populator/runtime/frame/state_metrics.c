@@ -24,13 +24,19 @@ static void count_states(const struct dc_work *work, enum dc_kube_kind kind,
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(work);
     const struct dc_index by_state = {kind, add_state_key};
     const json_t *failing = dc_view_find(&view, &by_state, NULL, FAILING);
+    struct dc_family *stuck = work->runtime->metrics->family[DC_RUNTIME_STUCK_BY_NAMESPACE];
 
     for (enum dc_state state = DC_STATE_PROGRESSING; state < DC_STATE_STUCK; state++)
         ret[state] = dc_view_count(&view, &by_state, NULL, dc_state_name(state));
     for (size_t i = 0; i < json_array_size(failing); i++) {
-        const struct dc_activity a = dc_activity_of(json_array_get(failing, i));
+        const json_t *object = json_array_get(failing, i);
+        const struct dc_activity a = dc_activity_of(object);
+        const enum dc_state state = dc_state_at(&a, view.wall_ms, DC_STUCK_MS);
 
-        ret[dc_state_at(&a, view.wall_ms, DC_STUCK_MS)]++;
+        ret[state]++;
+        if (state == DC_STATE_STUCK)
+            dc_series_add(
+                dc_series_of(stuck, dc_namespace(object), dc_kube_resource(kind)->kind), 1);
     }
 }
 

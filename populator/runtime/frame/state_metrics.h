@@ -9,7 +9,7 @@
 
 /*
  * Set the gauges of the kinds that the controller reconciles. They are 0 unless this process is
- * the leader.
+ * the leader. Stuck objects are added to DC_RUNTIME_STUCK_BY_NAMESPACE, so clear that first.
  */
 void dc_measure_states(const struct dc_work *work);
 /* Set the gauges directly, for a kind whose states cannot be derived from the caches. */

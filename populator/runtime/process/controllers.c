@@ -323,6 +323,7 @@ void dc_controllers_stop(struct dc_controllers *all)
 
 void dc_controllers_measure(struct dc_controllers *all)
 {
+    dc_family_clear(all->runtime->metrics->family[DC_RUNTIME_STUCK_BY_NAMESPACE]);
     for (size_t i = 0; i < all->n; i++) {
         const struct controller_slot *s = &all->slots[i];
 

@@ -16,6 +16,9 @@
 #include "web/metrics.h"
 #include "web/process_metrics.h"
 
+/* The limit of a metric that has one series for each namespace with a problem. */
+#define DC_NAMESPACE_SERIES_MAX 10000
+
 enum dc_runtime_family {
     DC_RUNTIME_RETRIES, /* Retries, by type of operation. */
     DC_RUNTIME_API,
@@ -24,6 +27,7 @@ enum dc_runtime_family {
     DC_RUNTIME_WATCH_CONNECTED,
     DC_RUNTIME_LEADING,
     DC_RUNTIME_OBJECTS,
+    DC_RUNTIME_STUCK_BY_NAMESPACE,
     DC_RUNTIME_AFFECTED, /* See metric_totals.h. */
     DC_RUNTIME_FAMILIES,
 };

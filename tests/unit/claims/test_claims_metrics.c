@@ -121,6 +121,25 @@ TEST(gauges_show_the_current_pvcs_and_agents)
     end(m);
 }
 
+TEST(only_namespaces_with_failed_or_stuck_pvcs_have_series)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(1 << 20), later = DC_BUF(1 << 20);
+    struct dc_claims_metrics *m = begin();
+
+    dc_claims_metrics_add_to_namespace(m, "a", DC_PHASE_Failed, DC_STATE_WAITING);
+    dc_claims_metrics_add_to_namespace(m, "a", DC_PHASE_Failed, DC_STATE_WAITING);
+    dc_claims_metrics_add_to_namespace(m, "b", DC_PHASE_Filling, DC_STATE_STUCK);
+    dc_claims_metrics_add_to_namespace(m, "healthy", DC_PHASE_Filling, DC_STATE_PROGRESSING);
+    dc_metrics_write_named(shared->all, &page);
+    assert_non_null(strstr(page.data, "\ndecant_namespace_failed_claims{namespace=\"a\"} 2\n"));
+    assert_non_null(strstr(page.data, "\ndecant_namespace_stuck_claims{namespace=\"b\"} 1\n"));
+    assert_null(strstr(page.data, "healthy"));
+    dc_claims_metrics_clear_namespaces(m);
+    dc_metrics_write_named(shared->all, &later);
+    assert_int_equal(later.len, 0);
+    end(m);
+}
+
 TEST(counting_is_allowed_without_metrics)
 {
     dc_claims_metrics_action(NULL, DC_ACT_PROBE, true);

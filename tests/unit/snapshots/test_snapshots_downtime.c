@@ -425,19 +425,32 @@ SCENE_TEST(a_wait_ends_at_the_deadline, CHECKING COPYING, describe_timer);
 
 static void find_restart_deadline(struct scene *s)
 {
-    scene_add(s, true, "%lld", (long long)dc_ws_find_restart_deadline(s->view));
+    dc_autojson json_t *deadlines = dc_ws_find_restart_deadlines(s->view);
+    const json_t *deadline;
+    const char *ns;
+
+    json_object_foreach (deadlines, ns, deadline)
+        scene_add(s, true, "%s:%lld", ns, (long long)json_integer_value(deadline));
 }
 
 #define RESTORE "r.kind=WorkloadRestore r.status.stopped=true r.status.startTime=" AT(01) " "
 
 static const struct scene_case the_alert_uses_the_earliest_deadline[] = {
-    {"nothing is stopped", "", "0"},
-    {"a restore", RESTORE "r.status.stopTime=" AT(05), "1805"},
-    {"a restore without a stop time", RESTORE, "1801"},
+    {"nothing is stopped", "", ""},
+    {"a restore", RESTORE "r.status.stopTime=" AT(05), "n:1805"},
+    {"a restore without a stop time", RESTORE, "n:1801"},
     {"two snapshots",
      STOPPING "t.kind=WorkloadSnapshot t.status.stopped=true t.spec.copy.timeoutSeconds=99",
-     "80"},
-    {"a snapshot and a restore", STOPPING RESTORE, "80"},
+     "n:80"},
+    {"a snapshot and a restore", STOPPING RESTORE, "n:80"},
+    {"the second of two restores is due first",
+     RESTORE "q.kind=WorkloadRestore q.status.stopped=true q.status.startTime=" AT(
+         01) " r.status.stopTime=" AT(05),
+     "n:1801"},
+    {"the first of two restores is due first",
+     RESTORE "q.kind=WorkloadRestore q.status.stopped=true q.status.startTime=" AT(05),
+     "n:1801"},
+    {"two namespaces", STOPPING RESTORE "r.metadata.namespace=other", "n:80 other:1801"},
 };
 
 SCENE_TEST(the_alert_uses_the_earliest_deadline, CHECKING, find_restart_deadline);

@@ -327,16 +327,26 @@ static int64_t get_restore_deadline(const json_t *restore)
            RESTORE_DOWNTIME_S;
 }
 
-int64_t dc_ws_find_restart_deadline(struct dc_view *v)
+static void keep_earliest_deadline(json_t *deadlines, const json_t *operation,
+                                   int64_t deadline_s)
+{
+    const json_t *known = json_object_get(deadlines, dc_namespace(operation));
+
+    if (known)
+        deadline_s = DC_MIN(deadline_s, json_integer_value(known));
+    (void)dc_json_put(deadlines, dc_namespace(operation), json_integer(deadline_s));
+}
+
+json_t *dc_ws_find_restart_deadlines(struct dc_view *v)
 {
     const json_t *snapshots = dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT);
     const json_t *restores = dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE), *each;
-    int64_t earliest_s = INT64_MAX;
+    json_t *deadlines = json_object();
     size_t i;
 
     json_array_foreach (snapshots, i, each)
-        earliest_s = DC_MIN(earliest_s, dc_ws_get_stop_deadline(each));
+        keep_earliest_deadline(deadlines, each, dc_ws_get_stop_deadline(each));
     json_array_foreach (restores, i, each)
-        earliest_s = DC_MIN(earliest_s, get_restore_deadline(each));
-    return earliest_s == INT64_MAX ? 0 : earliest_s;
+        keep_earliest_deadline(deadlines, each, get_restore_deadline(each));
+    return deadlines;
 }

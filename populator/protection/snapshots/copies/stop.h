@@ -11,8 +11,11 @@
 
 extern const struct dc_reconciler dc_ws_stop_reconciler;
 
-/* Returns the earliest Unix time by which stopped workloads must be started, or 0. */
-int64_t dc_ws_find_restart_deadline(struct dc_view *v);
+/*
+ * Returns a new object that maps each namespace with stopped workloads to the earliest Unix
+ * time by which one of them must be started.
+ */
+json_t *dc_ws_find_restart_deadlines(struct dc_view *v);
 
 /*
  * Adds status.copy, which records the workloads to stop and the nodes of their pods. Returns
