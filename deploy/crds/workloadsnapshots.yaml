@@ -324,6 +324,8 @@ spec:
                     timeZone: {type: string, description: The time zone.}
                     suspend: {type: boolean, description: Whether the schedule was suspended.}
                 skippedUntil: {type: string, format: date-time, description: Runs up to this time were skipped because the schedule was edited.}
+                emptyUntil: {type: string, format: date-time, description: Runs up to this time were skipped because the namespace had no data to back up.}
+                hadVolumes: {type: boolean, description: "The schedule of a whole namespace has captured a PVC, so it fails if none is left."}
                 checkingSource: {type: boolean, description: The new schedule has yet to check that its source can be snapshotted.}
                 startingSnapshot: {type: string, maxLength: 253, description: The snapshot that the schedule is currently creating.}
                 adoptedUntil:
@@ -504,7 +506,10 @@ spec:
                 excludedVolumes:
                   type: array
                   maxItems: 1024
-                  description: Volumes that are not in this snapshot.
+                  description: >-
+                    Volumes that are not in this snapshot. Only a missing PVC makes it partial. A PVC with the reason
+                    ClaimNeverBound or ClaimNeverCreated has no data, and one with ExcludedByLabel, EphemeralVolume or
+                    ClaimDeleted is excluded.
                   items:
                     type: object
                     required: [name, reason, message]
@@ -512,6 +517,10 @@ spec:
                       name: {type: string, maxLength: 253, description: Name of the PVC or of the volume in the pods.}
                       reason: {type: string, maxLength: 64, description: Why the volume was excluded.}
                       message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
+                      claim:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: Labels, annotations and spec of a PVC that was never bound.
                 preHooks:
                   type: array
                   maxItems: 2000

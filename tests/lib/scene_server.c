@@ -63,9 +63,17 @@ static struct dc_answer read_objects(const struct scene *s, const struct dc_kube
         if (is_selected(r, object))
             assert_int_equal(json_array_append_new(items, json_deep_copy(object)), 0);
     if (r->verb == DC_KUBE_LIST) {
-        const bool is_paged =
-            dc_json_text_is(s->objects, "paged", dc_kube_resource(r->ref.kind)->plural);
+        const char *plural = dc_kube_resource(r->ref.kind)->plural;
+        const json_t *padding =
+            r->continue_token
+                ? NULL
+                : json_object_get(json_object_get(s->objects, "secondPage"), plural);
+        const bool is_paged = padding || dc_json_text_is(s->objects, "paged", plural);
 
+        if (padding)
+            assert_int_equal(json_array_clear(items), 0);
+        for (json_int_t n = json_integer_value(padding); n > 0; n--)
+            assert_int_equal(json_array_append_new(items, json_object()), 0);
         return (struct dc_answer){.body = json_pack("{ss+ sO s{ss*}}", "kind",
                                                     dc_kube_resource(r->ref.kind)->kind, "List",
                                                     "items", items, "metadata", "continue",

@@ -9,6 +9,7 @@
  *   errorBody=OBJECT    fields for the Status of each error
  *   once=true           the errors end after the first round of requests that has one
  *   paged=pods          a LIST of this resource has another page
+ *   secondPage.pods=N   its items are on a second page, after a page of N empty objects
  *   meanwhile=CHANGES   changes to the scene while the first responses are on their way
  *   now=SECONDS         the Unix time
  *

@@ -439,7 +439,7 @@ void waits_for_the_user_if_a_backup_is_damaged(void)
     lose_cluster(&s);
     sim_bucket_put(in_folder(unfinished, "manifests.yaml"), NULL);
     sim_bucket_put(in_folder(damaged, "logs.zst"), NULL);
-    const json_t *import = create_import("ifNone: Empty", ""), *claim = create_claim("data");
+    const json_t *import = create_import("ifNone: Empty", ""), *claim = create_claim("logs");
 
     sim_await(waits_with(claim, sim_text("%s cannot be used", damaged)) &&
               waits_with(claim, good));

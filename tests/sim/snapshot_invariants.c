@@ -184,8 +184,14 @@ static void check_status(const json_t *before, const json_t *after)
 /* I15. */
 static void check_volume_deleted(const json_t *volume)
 {
+    const char *claim = dc_json_text_or_empty(volume, "spec.source.persistentVolumeClaimName");
+    const bool was_taken = dc_json_str(volume, "status.creationTime") != NULL;
+
     sim_each (s, DC_KUBE_WORKLOADSNAPSHOT, NS)
-        if (sim_is_owned_by(volume, s) && is_in_phase(s, "Failed"))
+        if (sim_is_owned_by(volume, s) &&
+            (is_in_phase(s, "Failed") ||
+             (!was_taken &&
+              dc_json_find(dc_json_at(s, "status.excludedVolumes"), "name", claim))))
             return;
     sim_fail("VolumeSnapshot %s was deleted, and is of no snapshot that has failed",
              sim_name(volume));

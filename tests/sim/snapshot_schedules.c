@@ -131,7 +131,8 @@ void schedule_skips_a_pending_pvc(void)
     const json_t *taken = await_member(schedule, 1);
 
     assert_non_null(dc_json_find(dc_json_at(taken, "status.excludedVolumes"), "name", "stuck"));
-    sim_await(has_reason(schedule, "Incomplete"));
+    sim_await(has_reason(schedule, "OnSchedule") &&
+              dc_json_at(sim_latest(schedule), "status.lastSuccessfulTime"));
 }
 
 void schedule_is_checked_at_once(void)

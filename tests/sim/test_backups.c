@@ -24,7 +24,7 @@ static struct {
 static void note_snapshot(const struct sim_change *change)
 {
     if (change->kind != DC_KUBE_WORKLOADSNAPSHOT || change->before ||
-        dc_json_at(change->after, "spec.schedule"))
+        dc_json_at(change->after, "spec.schedule") || !sim_get(DC_KUBE_PVC, NS, "data"))
         return;
     assert_int_equal(json_array_append_new(world.taken, json_string(sim_name(change->after))),
                      0);
@@ -491,6 +491,35 @@ static void retention_follows_local_time_for_a_year(void)
 }
 
 static struct dc_agent_settings direct = {.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}};
+static bool is_overdue(const json_t *object, const char *deadline)
+{
+    return strcmp(dc_json_text_or_empty(sim_latest(object), deadline), sim_timestamp()) < 0;
+}
+
+static void an_empty_namespace_fails_only_once_it_had_data(void)
+{
+    world.taken = sim_keep(json_array());
+    prepare_backups(NS);
+    const json_t *schedule = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: db}, spec: {source: "
+        "{kind: PersistentVolumeClaim, selector: {}}, schedule: '@hourly'}}");
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
+
+    sim_run_for(SIM_DAY + 30 * SIM_MINUTE);
+    assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), 1);
+    assert_true(dc_json_has_condition(sim_latest(schedule), "Scheduled"));
+    assert_false(dc_json_has_condition(sim_latest(export), "Stalled"));
+    assert_false(is_overdue(schedule, "status.overdueTime"));
+    assert_false(is_overdue(export, "status.backupDeadline"));
+
+    const json_t *claim = sim_create_filled_claim(NS, "data", "empty");
+    sim_within(2 * SIM_HOUR, count_backups(export) == 1);
+    sim_delete(claim);
+    sim_within(6 * SIM_HOUR, is_overdue(schedule, "status.overdueTime") &&
+                                 is_overdue(export, "status.backupDeadline"));
+    assert_true(dc_json_has_condition(sim_latest(schedule), "Stalled"));
+}
+
 static const struct dc_controller_entry controllers[] = {
     {&dc_exports_controller, &direct}, {&dc_snapshots_controller, NULL}, {0}};
 static const struct sim_neighbour *const neighbours[] = {
@@ -506,6 +535,7 @@ static const struct sim_neighbour *const neighbours[] = {
 static const struct sim_scenario scenarios[] = {
     SCENARIO(each_request_is_stored_once, 6),
     SCENARIO(a_request_that_fails_stops_no_other, 1),
+    SCENARIO(an_empty_namespace_fails_only_once_it_had_data, 3),
     SCENARIO(a_read_back_is_progress, 1),
     SCENARIO(a_read_back_without_progress_is_abandoned, 1),
     SCENARIO(a_queued_backup_says_why_and_is_kept, 1),

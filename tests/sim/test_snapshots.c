@@ -201,6 +201,37 @@ static void refuses_invalid_snapshots_immediately(void)
     assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
 }
 
+static void delete_pvc_before_capture(const struct sim_neighbour *capturer,
+                                      enum dc_kube_kind kind)
+{
+    sim_pause(capturer, true);
+    const json_t *s = take_snapshot("s", OF_ALL, "deadlineSeconds: 3000");
+
+    sim_await(sim_count(kind, NS) > 0);
+    sim_delete(sim_get(DC_KUBE_PVC, NS, "a"));
+    sim_await(!sim_get(DC_KUBE_PVC, NS, "a"));
+    sim_pause(capturer, false);
+    sim_await(has_reason(s, "Ready"));
+    assert_int_equal(count_volumes(s), 1);
+    assert_string_equal(get_volume_text(s, 0, "claimName"), "b");
+    assert_true(has_indication(s, "PartialSnapshot"));
+    sim_settle();
+    sim_require_if_calm(sim_count(DC_KUBE_SNAPSHOT, NS) == 1);
+}
+
+static void continues_without_a_vanished_pvc(void)
+{
+    create_claims();
+    remove_group_class();
+    delete_pvc_before_capture(&sim_snapshot_controller, DC_KUBE_SNAPSHOT);
+}
+
+static void a_group_continues_without_a_vanished_pvc(void)
+{
+    create_claims();
+    delete_pvc_before_capture(&sim_group_snapshotter, DC_KUBE_GROUPSNAPSHOT);
+}
+
 static bool is_volume_read(const struct sim_request *r)
 {
     return r->verb == DC_KUBE_GET && r->kind == DC_KUBE_PV;
@@ -602,6 +633,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(snapshots_a_stateful_set, .max_runs = 4),
     SCENARIO(snapshots_other_kinds_of_workload, .max_runs = 1),
     SCENARIO(refuses_invalid_snapshots_immediately, .max_runs = 2),
+    SCENARIO(continues_without_a_vanished_pvc, .max_runs = 8),
+    SCENARIO(a_group_continues_without_a_vanished_pvc, .max_runs = 4),
     SCENARIO(fails_at_its_deadline, .max_runs = 3),
     SCENARIO(warns_when_its_volume_is_deleted, .max_runs = 1),
     SCENARIO(reports_a_deleted_volume_snapshot, .max_runs = 1),

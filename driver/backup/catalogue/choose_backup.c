@@ -29,10 +29,21 @@ int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
     return 0;
 }
 
+bool dc_catalogue_has_earlier_copy(const struct dc_catalogue *c, const struct dc_backup *b,
+                                   const char *volume)
+{
+    for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
+        if (earlier->has_manifests && dc_backup_shares_schedule(earlier->name, b->name) &&
+            dc_json_strings_contain(earlier->volumes, volume))
+            return true;
+    return false;
+}
+
 static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
-    const char *flaw = dc_backup_describe_problem(c, b)[0] ? dc_backup_describe_problem(c, b)
-                                                           : "it is partial";
+    const char *flaw = dc_backup_describe_problem(c, b)[0]
+                           ? dc_backup_describe_problem(c, b)
+                           : "it is partial, and lacks this volume";
     const struct dc_backup *good;
     char time[DC_RFC3339_SIZE];
 
@@ -171,6 +182,30 @@ static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
     return dc_lineage_is_same(&l, &s->lineage);
 }
 
+/* Whether the sibling's restore has gone back beyond b, because b is partial and lacks it. */
+static bool was_passed_over(const struct dc_catalogue *c, const struct dc_backup *b,
+                            const struct sibling *s)
+{
+    return dc_json_strings_contain(b->missing, s->volume) &&
+           dc_backup_is_up_to(c, b, s->lineage.latest);
+}
+
+/* Only the manifests tell whether a backup without a sibling is partial. */
+static int read_backups_without_siblings(struct dc_catalogue *c,
+                                         const struct dc_backup_criteria *w, struct dc_err *err)
+{
+    for (size_t i = 0; i < w->siblings.n; i++) {
+        const struct sibling s = parse_sibling(w->siblings.item[i]);
+
+        for (struct dc_backup *b = dc_catalogue_find(c, s.lineage.from);
+             b && b < c->backups + c->n; b++)
+            if (has_volume(b, w) && !dc_json_strings_contain(b->volumes, s.volume) &&
+                dc_catalogue_read(c, b, err) != 0)
+                return -1;
+    }
+    return 0;
+}
+
 /*
  * For an already restored volume of the same workload (a sibling), returns the backup that it
  * was restored from. Returns NULL if a later backup may also be consistent with the sibling,
@@ -184,7 +219,8 @@ static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
 
     for (const struct dc_backup *b = from; b && b < c->backups + c->n; b++)
         if (has_volume(b, w) &&
-            (is_backup_of(b, s) || !dc_json_strings_contain(b->volumes, s->volume) ||
+            (is_backup_of(b, s) ||
+             (!dc_json_strings_contain(b->volumes, s->volume) && !was_passed_over(c, b, s)) ||
              (!b->lineages && !dc_backup_is_up_to(c, b, s->lineage.latest))))
             return NULL;
     return from && has_volume(from, w) ? from : NULL;
@@ -194,12 +230,14 @@ static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
  * A sibling that b was taken from has been in use since, so its data is newer than b. One
  * without a lineage was not populated from a backup.
  */
-static int check_sibling(const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
+static int check_sibling(const struct dc_catalogue *c, const struct dc_backup *b,
+                         const struct sibling *s, struct dc_err *err)
 {
     const char *from = s->lineage.from;
     const bool is_newer = !s->lineage.line[0] || is_backup_of(b, s);
 
-    if (!dc_json_strings_contain(b->volumes, s->volume) || strcmp(from, b->name) == 0)
+    if ((!dc_json_strings_contain(b->volumes, s->volume) && !was_passed_over(c, b, s)) ||
+        strcmp(from, b->name) == 0)
         return 0;
     return dc_fail(
         err, DC_PRECONDITION, 0,
@@ -285,7 +323,10 @@ const char *dc_catalogue_latest(const struct dc_catalogue *c,
     return "";
 }
 
-/* A partial backup is used only if the user has chosen it, for a volume that it contains. */
+/*
+ * A partial backup is judged by the requested volume. If that is missing, an earlier backup is
+ * used only if the user allows mixed ages.
+ */
 static int check_usable(struct dc_catalogue *c, const struct dc_backup_criteria *w,
                         struct dc_backup *b, struct dc_err *err)
 {
@@ -293,7 +334,8 @@ static int check_usable(struct dc_catalogue *c, const struct dc_backup_criteria 
         return -1;
     const bool is_enough =
         b->state == DC_BACKUP_COMPLETE ||
-        (b->state == DC_BACKUP_PARTIAL && strcmp(b->name, w->chosen) == 0 && has_volume(b, w));
+        (b->state == DC_BACKUP_PARTIAL &&
+         (w->allows_mixed || !dc_json_strings_contain(b->missing, w->volume)));
 
     return is_enough && !dc_backup_describe_problem(c, b)[0] ? 0 : refuse_backup(c, b, err);
 }
@@ -364,7 +406,8 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
     struct sibling s;
 
     *ret = NULL;
-    if (dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0)
+    if (dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0 ||
+        read_backups_without_siblings(c, w, err) != 0)
         return -1;
     struct dc_backup *b =
         w->chosen[0] ? dc_catalogue_find(c, w->chosen) : choose_by_siblings(c, w, &s);
@@ -385,7 +428,7 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
         return -1;
     for (size_t i = 0; b && i < w->siblings.n; i++) {
         s = parse_sibling(w->siblings.item[i]);
-        if (check_sibling(b, &s, err) != 0)
+        if (check_sibling(c, b, &s, err) != 0)
             return -1;
     }
     *ret = b;

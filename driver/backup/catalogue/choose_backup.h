@@ -46,3 +46,10 @@ const char *dc_catalogue_latest(const struct dc_catalogue *c,
  */
 int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
                            const struct dc_backup **ret, struct dc_err *err);
+
+/*
+ * Returns whether a backup of the same schedule before b contains the volume. The markers of
+ * that schedule must have been read.
+ */
+bool dc_catalogue_has_earlier_copy(const struct dc_catalogue *c, const struct dc_backup *b,
+                                   const char *volume);

@@ -100,7 +100,8 @@ static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last
 
 /*
  * Returns whether a later backup continues b, or the user chose other data over it in a restore
- * or an undo. b is then not offered again, even if retention keeps it.
+ * or an undo. b is then not offered again, even if retention keeps it. Releases up to 0.6.0 did
+ * not record that a volume is ephemeral, so a later backup has to show that.
  */
 static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *b,
                           const struct dc_backup *last, const char *volume)
@@ -111,7 +112,7 @@ static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *
         const struct dc_lineage l = dc_backup_lineage(later, volume);
 
         if (is_candidate(later, last, volume) &&
-            (dc_backup_descends_from(c, later, b, volume) ||
+            (l.is_ephemeral || dc_backup_descends_from(c, later, b, volume) ||
              dc_backup_is_up_to(c, b, l.latest) || dc_lineage_has_replaced(&l, &own)))
             return true;
     }

@@ -13,6 +13,8 @@
 
 #define VALUE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_@,"
 
+#define EPHEMERAL "ephemeral=true"
+
 static void take_value(const char *word, const char *key, char *ret, size_t size)
 {
     if (!dc_starts_with(word, key))
@@ -37,6 +39,7 @@ struct dc_lineage dc_lineage_parse(const char *text)
         take_value(word, "was=", l.was, sizeof l.was);
         take_value(word, "replaced=", l.replaced, sizeof l.replaced);
         l.began_empty |= dc_starts_with(word, DC_LINEAGE_EMPTY);
+        l.is_ephemeral |= dc_starts_with(word, EPHEMERAL);
     }
     return l;
 }
@@ -54,6 +57,7 @@ const char *dc_lineage_format(const struct dc_lineage *l, char ret[DC_LINEAGE_SI
 {
     ret[0] = '\0';
     add_word(ret, "", l->began_empty ? DC_LINEAGE_EMPTY : "");
+    add_word(ret, "", l->is_ephemeral ? EPHEMERAL : "");
     add_word(ret, "from=", l->from);
     add_word(ret, "latest=", l->latest);
     add_word(ret, "line=", l->line);
@@ -108,7 +112,7 @@ bool dc_lineage_is_same(const struct dc_lineage *a, const struct dc_lineage *b)
 bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineage *earlier,
                           const char *backup)
 {
-    return dc_lineage_is_same(later, earlier) ||
+    return earlier->is_ephemeral || dc_lineage_is_same(later, earlier) ||
            dc_lineage_descends(later, earlier->line, backup);
 }
 

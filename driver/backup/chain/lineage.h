@@ -5,6 +5,7 @@
  *
  *   line=UID            identifies the history; the same in all its backups
  *   start=empty         the volume started empty because an Import found no backup
+ *   ephemeral=true      the volume is discarded with its pod, so the next one replaces it
  *   from=BACKUP         the backup that the volume was restored from
  *   latest=BACKUP       the newest backup considered for that restore
  *   after=UID@TIME,...  the histories that it was restored from, each with the backup's time
@@ -23,7 +24,7 @@
 
 #define DC_ANNOTATION_LINEAGE "protection.decant.dev/lineage"
 #define DC_LINEAGE_EMPTY      "start=empty"
-#define DC_LINEAGE_SIZE       1650
+#define DC_LINEAGE_SIZE       1670
 
 /* A parsed lineage. Missing values are "". */
 struct dc_lineage {
@@ -31,7 +32,7 @@ struct dc_lineage {
     char from[254], latest[254], was[254];
     char after[400];    /* Room for eight ancestors. Older ones are dropped. */
     char replaced[300]; /* Room for eight histories. Older ones are dropped. */
-    bool began_empty;
+    bool began_empty, is_ephemeral;
 };
 
 /* Parses text, which may be NULL. Overlong or invalid values are treated as missing. */
@@ -57,7 +58,8 @@ bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const cha
 bool dc_lineage_is_same(const struct dc_lineage *a, const struct dc_lineage *b);
 /*
  * Returns whether the volume with lineage `later` holds a later state of the volume that
- * `backup` stores with lineage `earlier`: it is the same volume, or was restored from it.
+ * `backup` stores with lineage `earlier`: it is the same volume, was restored from it, or has
+ * taken the place of an ephemeral one.
  */
 bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineage *earlier,
                           const char *backup);

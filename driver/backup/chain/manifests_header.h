@@ -4,10 +4,12 @@
  *
  *   # This backup is partial. It lacks these volumes: data, logs
  *   # Free-form comments for whoever finds the backup
+ *   # Not captured: VOLUME: WHY
  *   # Left out of VOLUME: WHAT
  *   # Not in this backup: OBJECT: WHY
  *   # Losses: LiveFiles,ObjectsMissing
  *   # Checksum of what follows: sha256:HEX
+ *   #unbound: A PVC THAT HAD NO VOLUME, AS JSON
  *   ---
  *   YAML documents
  *
@@ -15,17 +17,22 @@
  * omitted object. "Losses" is the verdict of chain/losses.h, or "none"; releases up to 0.6.0
  * omit that line. The checksum covers all bytes after its line. Version 0.1.0 wrote no
  * checksum.
+ *
+ * An unbound PVC is in a comment, because releases up to 0.6.0 take a backup for damaged if a
+ * PVC among its documents has no Import.
  */
 #pragma once
 #include "decant/err.h"
 
-#define DC_MANIFESTS_PARTIAL   "# This backup is partial. It lacks these volumes: "
-#define DC_MANIFESTS_LEFT_OUT  "# Left out of "
-#define DC_MANIFESTS_OMITTED   "# Not in this backup: "
-#define DC_MANIFESTS_LOSSES    "# Losses: "
-#define DC_MANIFESTS_NO_LOSSES "none"
-#define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
-#define DC_MANIFESTS_SEPARATOR "---\n"
+#define DC_MANIFESTS_PARTIAL    "# This backup is partial. It lacks these volumes: "
+#define DC_MANIFESTS_LEFT_OUT   "# Left out of "
+#define DC_MANIFESTS_OMITTED    "# Not in this backup: "
+#define DC_MANIFESTS_LOSSES     "# Losses: "
+#define DC_MANIFESTS_NO_LOSSES  "none"
+#define DC_MANIFESTS_CHECKSUM   "# Checksum of what follows: sha256:"
+#define DC_MANIFESTS_UNCAPTURED "# Not captured: "
+#define DC_MANIFESTS_UNBOUND    "#unbound: "
+#define DC_MANIFESTS_SEPARATOR  "---\n"
 
 /* How WHY begins if the user has asked for the omitted object. */
 #define DC_OMITTED_ABSENT    "it does not exist"

@@ -13,6 +13,7 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "schedules/backup_coverage.h"
+#include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 
 struct report {
@@ -51,6 +52,8 @@ static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
 {
     char losses[DC_LOSSES_TEXT];
 
+    if (c->state == DC_COVERAGE_EXCLUDED)
+        return json_string("it has the label " DC_LABEL_EXCLUDE);
     if (c->read_error)
         return json_sprintf("its backups cannot be read: %s", c->read_error);
     if (c->losses)

@@ -168,6 +168,25 @@ int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct 
     return dc_recovery_find_volumes(documents, ret, err);
 }
 
+int dc_recovery_read_unbound_pvcs(const char *text, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *claims = json_array();
+
+    for (const char *end; text[0] == '#' && (end = strchr(text, '\n')); text = end + 1) {
+        if (!dc_starts_with(text, DC_MANIFESTS_UNBOUND))
+            continue;
+        const char *json = text + strlen(DC_MANIFESTS_UNBOUND);
+        dc_autojson json_t *claim = NULL;
+
+        if (dc_json_parse(json, (size_t)(end - json), &claim, err) != 0 ||
+            !dc_json_text_is(claim, "kind", CLAIM) || !dc_kube_is_name(dc_name(claim)))
+            return fail_damaged(err, "have an invalid unbound PVC");
+        (void)json_array_append(claims, claim);
+    }
+    *ret = dc_steal(claims);
+    return 0;
+}
+
 /* --- Building the Import --- */
 
 json_t *dc_recovery_join_url(const char *prefix, const char *name)

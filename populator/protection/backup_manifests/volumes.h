@@ -41,6 +41,11 @@ int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_er
 int dc_recovery_parse_manifests(const char *text, size_t len, json_t **ret, struct dc_err *err);
 /* Calls dc_recovery_parse_manifests(), and then dc_recovery_find_volumes(). */
 int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err);
+/*
+ * Sets *ret to a new array of the PVCs that had no volume when the backup was taken. `text` is
+ * the verified manifests. Fails with DC_CORRUPT.
+ */
+int dc_recovery_read_unbound_pvcs(const char *text, json_t **ret, struct dc_err *err);
 
 /*
  * Returns the lineage (ancestry record) for a volume restored from this backed-up PVC, as a new

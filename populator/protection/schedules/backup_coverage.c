@@ -10,9 +10,9 @@
 #include "base/num.h"
 #include "base/time/retention.h"
 #include "kube/object.h"
-#include "runtime/cache_names.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 
 static void add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
@@ -185,19 +185,22 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
         if (dc_json_int(backup, "drill") > created_s)
             c.drill_s = DC_MAX(c.drill_s, dc_json_int(backup, "drill"));
     }
+    if (c.deadline_s == 0 && dc_pvc_is_excluded_as(claim, DC_PVC_LABELLED))
+        c.state = DC_COVERAGE_EXCLUDED;
     return c;
 }
 
 const char *dc_coverage_name(enum dc_coverage_state state)
 {
     static const char *const names[DC_COVERAGE_STATES] = {
-        "Unprotected", "Unscheduled", "Degraded", "Overdue", "Damaged", "Protected"};
+        "Unprotected", "Unscheduled", "Degraded", "Overdue",
+        "Damaged",     "Protected",   "Excluded"};
 
     return names[state];
 }
 
 bool dc_claim_needs_backup(const json_t *claim)
 {
-    return !dc_json_label(claim, DC_LABEL_TEMPORARY) &&
-           !dc_json_label(claim, DC_LABEL_CLAIM_UID) && !dc_json_label(claim, DC_LABEL_CACHE);
+    return !dc_pvc_is_excluded_as(claim, DC_PVC_TEMPORARY) &&
+           !dc_pvc_is_excluded_as(claim, DC_PVC_EPHEMERAL);
 }

@@ -16,6 +16,8 @@ enum dc_coverage_state {
     DC_COVERAGE_OVERDUE,
     DC_COVERAGE_DAMAGED, /* Its latest backup is damaged or cannot be read. */
     DC_COVERAGE_PROTECTED,
+    /* It has the exclusion label, and no schedule backs it up by name. */
+    DC_COVERAGE_EXCLUDED,
     DC_COVERAGE_STATES,
 };
 
@@ -49,5 +51,5 @@ int64_t dc_get_last_capture_time(const json_t *export, const json_t *list);
 void dc_index_backups(json_t *index, const json_t *export, const json_t *source);
 struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, int64_t now_s);
 const char *dc_coverage_name(enum dc_coverage_state state);
-/* Returns false for Decant's temporary PVCs and cached volumes. */
+/* Returns false for ephemeral volumes, and for Decant's temporary PVCs and cached volumes. */
 bool dc_claim_needs_backup(const json_t *claim);

@@ -132,3 +132,10 @@ struct dc_pvc_verdict dc_judge_pvc(const struct dc_pvc_facts *f)
         return leave_out(DC_PVC_DELETED, "it was deleted, and no running pod uses it");
     return judge_data(f);
 }
+
+bool dc_pvc_is_excluded_as(const json_t *claim, const char *reason)
+{
+    const char *found = dc_judge_pvc(&(struct dc_pvc_facts){.claim = claim}).reason;
+
+    return found && strcmp(found, reason) == 0;
+}

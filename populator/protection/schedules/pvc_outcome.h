@@ -7,10 +7,9 @@
  */
 #pragma once
 #include "base/text/json.h"
-#include "kube/resource.h"
 
 /* With the value "true", excludes a PVC from every source that does not specify it by name. */
-#define DC_LABEL_EXCLUDE DC_PROTECTION_GROUP "/exclude-from-backup"
+#define DC_LABEL_EXCLUDE "protection.decant.dev/exclude-from-backup"
 
 enum dc_pvc_outcome {
     DC_PVC_CAPTURED, /* A snapshot contains it, and a restore replaces it. */
@@ -46,7 +45,7 @@ struct dc_pvc_facts {
     const json_t *claim; /* NULL if the PVC does not exist. */
     enum dc_pvc_request request;
 
-    /* An earlier snapshot or backup of the same schedule has data under the PVC's name. */
+    /* An earlier snapshot or backup of the same source has data under the PVC's name. */
     bool had_data;
     /* It is known that no unfinished pod uses the PVC. */
     bool is_unused;
@@ -65,6 +64,9 @@ struct dc_pvc_verdict {
  * storage cannot capture it.
  */
 struct dc_pvc_verdict dc_judge_pvc(const struct dc_pvc_facts *facts);
+
+/* Whether dc_judge_pvc() excludes the live PVC for this reason from a whole namespace. */
+bool dc_pvc_is_excluded_as(const json_t *claim, const char *reason);
 
 /* Returns how a snapshot's spec.source, or a restore's spec.target, asks for the named PVC. */
 enum dc_pvc_request dc_get_pvc_request(const json_t *source, const char *name);

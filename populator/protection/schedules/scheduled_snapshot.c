@@ -15,6 +15,7 @@
 #include "base/time/retention.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/pvc_outcome.h"
 
 #define TIME_FORMAT "%Y%m%d-%H%M%S"
 
@@ -212,8 +213,7 @@ bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot)
 
 bool dc_snapshot_excludes_claim(const json_t *excluded)
 {
-    return !dc_json_text_is(excluded, "reason", "NotAClaim") &&
-           !dc_json_text_is(excluded, "reason", "EphemeralVolume");
+    return dc_get_recorded_outcome(excluded) == DC_PVC_MISSING;
 }
 
 const char *dc_snapshot_missing_claim(const json_t *snapshot)

@@ -59,8 +59,8 @@ int dc_scheduled_compare(const json_t *a, const json_t *b);
 bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot);
 
 /*
- * Return the borrowed name of the first PVC that the snapshot omits, or NULL. Volumes that can
- * never be included, such as a hostPath, do not count.
+ * Return the borrowed name of the first PVC that is missing from the snapshot, or NULL. Volumes
+ * that are excluded or have no data do not count.
  */
 const char *dc_snapshot_missing_claim(const json_t *snapshot);
 /* Whether an item of status.excludedVolumes is a PVC that the snapshot should have included. */

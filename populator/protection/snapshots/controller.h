@@ -32,6 +32,7 @@ extern const struct dc_reconciler dc_ws_snapshot_reconciler, dc_ws_schedule_reco
 /* Values of view->step, which identify the requests that the responses belong to. */
 enum dc_ws_requests {
     DC_WS_READING_SOURCE = 1,
+    DC_WS_READING_PAGES,
     DC_WS_READING_VOLUMES,
     DC_WS_CHECKING_HOOKS,
     DC_WS_CHANGING_VOLUMES,

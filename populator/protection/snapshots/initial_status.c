@@ -17,11 +17,12 @@
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
-#include "schedules/scheduled_snapshot.h"
+#include "schedules/pvc_outcome.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
 #include "snapshots/storage_indications.h"
+#include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 #include "workloads/pod_revision.h"
 #include "workloads/workload.h"
@@ -29,7 +30,7 @@
 #define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
 #define ANNOTATION_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
 
-#define PENDING_S 600
+#define ADVISE_LABEL ", or exclude the PVC with the label " DC_LABEL_EXCLUDE "=true"
 
 const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,
                                        char ret[DC_WS_NAME_SIZE])
@@ -157,21 +158,6 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 
 /* --- Recording each PVC --- */
 
-static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refusal *r)
-{
-    if (!claim)
-        return dc_ws_refuse(r, "ClaimNotFound",
-                            "PVC %s does not exist; create it, then create the snapshot again",
-                            name);
-    if (dc_json_is_deleting(claim))
-        return dc_ws_refuse(r, "ClaimNotReady", DC_TERMINATING_PVC_TEXT, name);
-    if (!dc_json_text_is(claim, "status.phase", "Bound"))
-        return dc_ws_refuse(
-            r, "ClaimNotReady",
-            "PVC %s has no volume yet; create the snapshot again when it is Bound", name);
-    return true;
-}
-
 /*
  * Returns the annotations worth restoring, or NULL if there are none. Omits those about how the
  * original was bound, applied or populated.
@@ -244,51 +230,41 @@ json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume)
                      "annotations", record_pvc_annotations(claim, volume), "spec", spec);
 }
 
-__attribute__((format(printf, 4, 5))) static void add_excluded_volume(json_t *status,
-                                                                      const char *name,
-                                                                      const char *reason,
-                                                                      const char *fmt, ...)
-{
-    char message[DC_WS_TEXT_SIZE];
-    va_list args;
-
-    va_start(args, fmt);
-    (void)vsnprintf(message, sizeof message, fmt, args);
-    va_end(args);
-    (void)dc_json_append(
-        status, "excludedVolumes",
-        json_pack("{ss ss ss}", "name", name, "reason", reason, "message", message));
-}
-
-static bool add_volume(json_t *status, const json_t *snapshot, const json_t *claim,
-                       const json_t *volume, const json_t *classes, struct dc_ws_refusal *r)
+static void add_volume(json_t *status, const json_t *snapshot, const json_t *claim,
+                       const json_t *volume, const json_t *classes)
 {
     const char *name = dc_name(claim);
     const char *driver = dc_json_str(volume, "spec.csi.driver");
+    const char *alternative =
+        dc_get_pvc_request(dc_json_at(snapshot, "spec.source"), name) == DC_PVC_BY_NAME
+            ? ""
+            : ADVISE_LABEL;
     char snapshot_name[DC_WS_NAME_SIZE];
     const char *class;
     size_t count;
 
     class = driver ? find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count) : NULL;
     if (!driver)
-        add_excluded_volume(status, name, "NoCSIDriver",
-                            "its volume has no CSI driver, so it does not support "
-                            "snapshots. " DC_WS_ADVISE_STOP);
+        dc_ws_add_excluded_volume(status, name, "NoCSIDriver",
+                                  "its volume has no CSI driver, so it does not support "
+                                  "snapshots. " DC_WS_ADVISE_STOP "%s",
+                                  alternative);
     else if (dc_is_view(volume))
-        add_excluded_volume(status, name, "ReadOnlyView",
-                            "its volume is a read-only view of a snapshot, which cannot "
-                            "be snapshotted. Recreate the PVC");
+        dc_ws_add_excluded_volume(status, name, "ReadOnlyView",
+                                  "its volume is a read-only view of a snapshot, which cannot "
+                                  "be snapshotted. Recreate the PVC");
     else if (!class && count == 0)
-        add_excluded_volume(status, name, "NoSnapshotClass",
-                            "there is no VolumeSnapshotClass for the driver %s; if the driver "
-                            "supports snapshots, create one. Otherwise use --stop (spec.copy)",
-                            driver);
+        dc_ws_add_excluded_volume(
+            status, name, "NoSnapshotClass",
+            "there is no VolumeSnapshotClass for the driver %s; if the driver "
+            "supports snapshots, create one. Otherwise use --stop (spec.copy)%s",
+            driver, alternative);
     else if (!class)
-        return dc_ws_refuse(r, "SeveralSnapshotClasses",
-                            "the driver %s has %zu VolumeSnapshotClasses; set the "
-                            "annotation " ANNOTATION_DEFAULT_CLASS
-                            ": \"true\" on one of them, and create the snapshot again",
-                            driver, count);
+        dc_ws_add_excluded_volume(status, name, "SeveralSnapshotClasses",
+                                  "the driver %s has %zu VolumeSnapshotClasses; set the "
+                                  "annotation " ANNOTATION_DEFAULT_CLASS
+                                  ": \"true\" on one of them",
+                                  driver, count);
     else
         (void)dc_json_append(
             status, "volumes",
@@ -296,7 +272,6 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                       dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
                       "volumeSnapshotClassName", class, "readyToUse", false, "claim",
                       dc_ws_record_claim(claim, volume)));
-    return true;
 }
 
 /* With spec.copy, a volume is copied unless its storage takes exact snapshots. */
@@ -328,33 +303,57 @@ static void add_copied_volume(json_t *status, const json_t *snapshot, const json
                                    false, "claim", dc_ws_record_claim(claim, volume)));
 }
 
-/*
- * A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the
- * others.
- */
-static bool is_stuck_pending(const json_t *status, const json_t *snapshot, const json_t *claim)
-{
-    return claim && !dc_json_str(claim, "spec.volumeName") &&
-           dc_json_label(snapshot, DC_LABEL_SCHEDULE) &&
-           dc_time_s(status, "startTime") - dc_time_s(claim, "metadata.creationTimestamp") >
-               PENDING_S;
-}
-
-/*
- * A selector also matches a PVC that was replaced, and that only a finished pod keeps from
- * being deleted.
- */
-static bool is_replaced_pvc(const json_t *snapshot, const json_t *claim, const json_t *pods)
+static bool is_unused(const char *claim, const json_t *pods)
 {
     const json_t *pod;
     size_t i;
 
-    if (!dc_json_is_deleting(claim) || !dc_json_at(snapshot, "spec.source.selector"))
-        return false;
     json_array_foreach (pods, i, pod)
-        if (dc_workload_pod_uses_pvc(pod, dc_name(claim)))
+        if (dc_workload_pod_uses_pvc(pod, claim))
             return false;
     return true;
+}
+
+/*
+ * Whether a recovery has to create this unbound PVC. A pod or a DataVolume creates its own, and
+ * a PVC that waits for a static PV must not be provisioned instead.
+ */
+static bool needs_manifest(const json_t *claim)
+{
+    const char *class = dc_json_str(claim, "spec.storageClassName");
+
+    return claim && !dc_json_is_deleting(claim) && !dc_find_owner(claim, "Pod") &&
+           !dc_find_owner(claim, "DataVolume") && (!class || class[0]);
+}
+
+static void add_pvc(json_t *status, const json_t *snapshot, const char *name,
+                    const struct dc_ws_findings *f)
+{
+    const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
+    const json_t *volume = json_object_get(f->volumes, name);
+    const char *copy_problem = json_string_value(json_object_get(f->uncopyable, name));
+    const struct dc_pvc_verdict verdict = dc_judge_pvc(&(struct dc_pvc_facts){
+        .claim = claim,
+        .request = dc_get_pvc_request(dc_json_at(snapshot, "spec.source"), name),
+        .had_data = dc_json_strings_contain(f->earlier_claims, name),
+        .is_unused = is_unused(name, f->pods)});
+
+    if (verdict.outcome != DC_PVC_CAPTURED) {
+        json_t *item =
+            dc_ws_add_excluded_volume(status, name, verdict.reason, "%s", verdict.message);
+
+        if (verdict.outcome == DC_PVC_NO_DATA && needs_manifest(claim))
+            (void)dc_json_put(item, "claim", dc_ws_record_claim(claim, NULL));
+    } else if (copy_problem) {
+        dc_ws_add_excluded_volume(status, name, "CopyFailed",
+                                  "it cannot be copied: %s. Choose a StorageClass for the copy "
+                                  "with --storage-class (spec.copy.storageClassName)",
+                                  copy_problem);
+    } else if (needs_copy(snapshot, volume, f)) {
+        add_copied_volume(status, snapshot, claim, volume);
+    } else {
+        add_volume(status, snapshot, claim, volume, f->classes);
+    }
 }
 
 static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *names,
@@ -364,29 +363,12 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
     size_t i;
 
     json_array_foreach (names, i, name) {
-        const char *claim_name = json_string_value(name);
-        const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
-
-        if (is_replaced_pvc(snapshot, claim, f->pods))
-            continue;
-        if (dc_ws_is_migration_target(f->workload, f->instance, claim_name))
-            return dc_ws_refuse(r, "ClaimNotReady",
+        if (dc_ws_is_migration_target(f->workload, f->instance, json_string_value(name)))
+            return dc_ws_refuse(r, DC_PVC_NOT_READY,
                                 "KubeVirt has not finished migrating a disk to PVC %s; create "
                                 "the snapshot again when it has",
-                                claim_name);
-        if (is_stuck_pending(status, snapshot, claim)) {
-            add_excluded_volume(status, claim_name, "ClaimNotReady",
-                                "the PVC has never been bound. Check its events, or delete it");
-            continue;
-        }
-        const json_t *volume = json_object_get(f->volumes, claim_name);
-
-        if (!check_claim(claim, claim_name, r))
-            return false;
-        if (needs_copy(snapshot, volume, f))
-            add_copied_volume(status, snapshot, claim, volume);
-        else if (!add_volume(status, snapshot, claim, volume, f->classes, r))
-            return false;
+                                json_string_value(name));
+        add_pvc(status, snapshot, json_string_value(name), f);
     }
     return true;
 }
@@ -448,7 +430,6 @@ static void add_indications(json_t *status, const json_t *pods)
 {
     bool together = dc_json_bool(status, "volumeGroupSnapshot.used");
     size_t hooks = json_array_size(json_object_get(status, "preHooks"));
-    size_t excluded = json_array_size(json_object_get(status, "excludedVolumes"));
     const char *name = "";
     size_t users = count_pods_without_hooks(status, pods, &name);
 
@@ -465,26 +446,41 @@ static void add_indications(json_t *status, const json_t *pods)
             status, "Hooks",
             json_sprintf("pods in which a hook flushes the data before the snapshot: %zu",
                          hooks));
-    if (excluded > 0)
-        add_indication(
-            status, "PartialSnapshot",
-            json_sprintf(
-                "volumes that are not in this snapshot: %zu; see status.excludedVolumes",
-                excluded));
+    dc_ws_indicate_partial(status);
 }
 
 /* --- The complete status --- */
 
-/* Prefers a PVC, because other volumes such as a hostPath can never be snapshotted. */
+/* Returns the volume that best explains why nothing can be captured, or NULL. */
 static const json_t *choose_excluded_volume(const json_t *status)
 {
-    const json_t *all = json_object_get(status, "excludedVolumes"), *excluded;
+    static const enum dc_pvc_outcome order[] = {DC_PVC_MISSING, DC_PVC_NO_DATA,
+                                                DC_PVC_EXCLUDED};
+    const json_t *excluded;
     size_t i;
 
-    json_array_foreach (all, i, excluded)
-        if (dc_snapshot_excludes_claim(excluded))
-            return excluded;
-    return json_array_get(all, 0);
+    for (size_t k = 0; k < DC_LEN(order); k++)
+        json_array_foreach (json_object_get(status, "excludedVolumes"), i, excluded)
+            if (dc_get_recorded_outcome(excluded) == order[k])
+                return excluded;
+    return NULL;
+}
+
+/* Returns the reason for which a snapshot fails if it has only this volume. */
+static const char *get_refusal_reason(const json_t *excluded)
+{
+    static const char *const reasons[][2] = {
+        {DC_PVC_NOT_FOUND, DC_PVC_NOT_FOUND},
+        {DC_PVC_NEVER_CREATED, DC_PVC_NOT_FOUND},
+        {DC_PVC_NOT_READY, DC_PVC_NOT_READY},
+        {DC_PVC_NEVER_BOUND, DC_PVC_NOT_READY},
+        {"SeveralSnapshotClasses", "SeveralSnapshotClasses"},
+        {"CopyFailed", "CopyFailed"}};
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (dc_json_text_is(excluded, "reason", reasons[i][0]))
+            return reasons[i][1];
+    return "NoVolumes";
 }
 
 static bool check_volumes(const json_t *status, const char *source, size_t found,
@@ -500,8 +496,9 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     if (json_array_size(json_object_get(status, "volumes")) > 0)
         return true;
     if (excluded)
-        return dc_ws_refuse(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s",
-                            source, dc_json_text_or_empty(excluded, "name"),
+        return dc_ws_refuse(r, get_refusal_reason(excluded),
+                            "no volume of %s can be snapshotted; %s: %s", source,
+                            dc_json_text_or_empty(excluded, "name"),
                             dc_json_text_or_empty(excluded, "message"));
     return dc_ws_refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }

@@ -28,6 +28,8 @@ struct dc_ws_findings {
     const json_t *stateful_sets, *deployments;
     /* The result of dc_ws_find_blocking_group(), or NULL. */
     const char *blocking_group;
+    const json_t *earlier_claims; /* The result of dc_ws_list_earlier_pvcs(). */
+    const json_t *uncopyable;     /* The result of dc_ws_find_uncopyable_pvcs(), or NULL. */
 };
 
 /*

@@ -9,6 +9,7 @@
 
 #include "base/text/text.h"
 #include "runtime/storage/claim_data.h"
+#include "schedules/pvc_outcome.h"
 
 static json_t *format_lineage(const struct dc_lineage *l)
 {
@@ -46,6 +47,7 @@ static struct dc_lineage find_lineage(const json_t *claim, const json_t *volume)
         l = (struct dc_lineage){0};
     if (!l.line[0])
         (void)snprintf(l.line, sizeof l.line, "%s", dc_uid(volume));
+    l.is_ephemeral = dc_pvc_is_excluded_as(claim, DC_PVC_EPHEMERAL);
     return l;
 }
 

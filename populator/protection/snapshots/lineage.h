@@ -40,6 +40,12 @@ extern const struct dc_reconciler dc_ws_vm_state_reconciler;
 /* --- lineage_traces.c --- */
 
 /*
+ * Returns the snapshots and schedules of the same workload or PVC. All selectors count as one
+ * source, and so do all lists of names.
+ */
+const json_t *dc_ws_list_similar_snapshots(struct dc_view *v, const json_t *snapshot);
+
+/*
  * Gives each replaced volume in a new snapshot's `status` the lineage of its predecessor in an
  * earlier snapshot of the same source. Returns false if a lineage cannot be recorded.
  */

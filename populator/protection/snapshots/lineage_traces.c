@@ -224,14 +224,19 @@ static void index_by_source(const json_t *snapshot, struct dc_keys *ret)
                 dc_workload_source_text(dc_json_at(snapshot, "spec.source"), key));
 }
 
-bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
-                              const struct dc_ws_findings *f, json_t *status)
+const json_t *dc_ws_list_similar_snapshots(struct dc_view *v, const json_t *snapshot)
 {
     static const struct dc_index by_source = {DC_KUBE_WORKLOADSNAPSHOT, index_by_source};
     char key[DC_WORKLOAD_SOURCE_SIZE];
-    const json_t *snapshots =
-        dc_view_find(v, &by_source, dc_namespace(snapshot),
-                     dc_workload_source_text(dc_json_at(snapshot, "spec.source"), key));
+
+    return dc_view_find(v, &by_source, dc_namespace(snapshot),
+                        dc_workload_source_text(dc_json_at(snapshot, "spec.source"), key));
+}
+
+bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
+                              const struct dc_ws_findings *f, json_t *status)
+{
+    const json_t *snapshots = dc_ws_list_similar_snapshots(v, snapshot);
     bool is_stored = true;
     json_t *item;
     size_t i;
@@ -244,6 +249,7 @@ bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
         const json_t *before = find_predecessor(&s, &own, snapshots);
         struct dc_lineage inherited = dc_ws_parse_lineage(before);
 
+        inherited.is_ephemeral = own.is_ephemeral;
         if (own.replaced[0])
             memcpy(inherited.replaced, own.replaced, sizeof own.replaced);
         if (inherited.line[0] && strcmp(inherited.line, own.line) != 0)

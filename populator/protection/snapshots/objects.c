@@ -14,6 +14,7 @@
 #include "base/time/clock.h"
 #include "kube/object.h"
 #include "runtime/names.h"
+#include "runtime/storage/destroy.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/initial_status.h"
 
@@ -39,6 +40,17 @@ json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume
                   "persistentVolumeClaimName", dc_json_text_or_empty(volume, "claimName"));
 
     return dc_assemble_object(DC_KUBE_SNAPSHOT, metadata, spec);
+}
+
+/* The name label is the evidence, because the UID changes if a backup tool restores the snapshot. */
+void dc_ws_delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
+                               const json_t *part, struct dc_outcome *out)
+{
+    char name[DC_LABEL_SIZE];
+
+    dc_destroy(
+        out, kind, part,
+        dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
 }
 
 /* --- The status --- */

@@ -5,6 +5,7 @@
  */
 #pragma once
 #include "base/text/json.h"
+#include "runtime/frame/reconciler.h"
 #include "runtime/names.h"
 #include "snapshots/initial_status.h"
 #include "snapshots/plan.h"
@@ -26,6 +27,9 @@
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name);
 /* Builds the VolumeSnapshot for an entry of status.volumes. */
 json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume);
+/* Deletes a copy, VolumeSnapshot or VolumeGroupSnapshot of this snapshot. */
+void dc_ws_delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
+                               const json_t *part, struct dc_outcome *out);
 
 /*
  * Builds the status for a plan, except for the condition. `volumes` has the VolumeSnapshot (or

@@ -3,9 +3,9 @@
  * snapshots/read_source.c - reads a new WorkloadSnapshot's source and builds the initial
  * status.
  *
- * The first round reads the workload, PVCs, pods and snapshot classes; the second reads the PVs
- * and the revisions of the pods or the VM. The caches are bypassed, because snapshots are rare
- * and may be created right after their source.
+ * The first round reads the workload, the snapshot classes, and all pages of the PVCs and pods.
+ * The second reads the PVs and the revisions of the pods or the VM. The caches are bypassed,
+ * because snapshots are rare and may be created right after their source.
  */
 #include "runtime/names.h"
 #include "snapshots/controller.h"
@@ -18,12 +18,15 @@
 #include "snapshots/lineage.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/snapshot_limit.h"
+#include "snapshots/uncaptured_pvcs.h"
 #include "workloads/pod_revision.h"
 #include "workloads/run_state.h"
 #include "workloads/stopped.h"
 #include "workloads/vm_checks.h"
 
-#define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
+#define PAGE_ITEMS 2000
+/* The most PVCs, or pods with PVCs, that are held in memory for one snapshot. */
+#define OBJECTS_MAX 20000
 
 /*
  * The reads of the first round. WORKLOAD is omitted for PVC sources, and INSTANCE is only for
@@ -45,16 +48,16 @@ void dc_ws_source_reads_done(struct dc_ws_source_reads *reads)
 
 /* --- First round: the workload and its namespace --- */
 
-void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
-                       struct dc_ws_source_reads *kept, struct dc_outcome *out)
+/* Requests a page of the PVCs. `token` is NULL for the first one. */
+static void list_claims(const json_t *snapshot, const char *token, struct dc_outcome *out)
 {
     const json_t *source = dc_json_at(snapshot, "spec.source");
-    const char *ns = dc_namespace(snapshot), *name = dc_json_str(source, "name");
+    const char *name = dc_json_text_is(source, "kind", "PersistentVolumeClaim")
+                           ? dc_json_str(source, "name")
+                           : NULL;
     dc_autobuf struct dc_buf labels = DC_BUF(DC_WORKLOAD_SELECTOR_SIZE);
     char field[DC_WORKLOAD_SOURCE_SIZE];
-    enum dc_kube_kind kind = DC_KUBE_PVC;
 
-    (void)dc_workload_parse_source_kind(source, &kind);
     if (!dc_workload_selector_text(json_object_get(source, "selector"), &labels) ||
         /* Exclude our temporary PVCs, which --copy-label may give the workload's labels. */
         (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
@@ -62,18 +65,44 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
         return;
     }
     (void)snprintf(field, sizeof field, "metadata.name=%s", name ? name : "");
+    const struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST,
+        .ref = {DC_KUBE_PVC, dc_namespace(snapshot), NULL, NULL},
+        .limit = PAGE_ITEMS,
+        .continue_token = token,
+        .label_selector = labels.data,
+        .field_selector = name ? field : NULL};
+
+    dc_add_request(out, &list, NULL);
+}
+
+/* A VM needs all pods, because the launcher pod that owns a hotplug pod need not have a PVC. */
+static void list_pods(const json_t *snapshot, const char *token, struct dc_outcome *out)
+{
+    const bool is_vm = dc_json_text_is(snapshot, "spec.source.kind", "VirtualMachine");
+    const struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST,
+        .ref = {DC_KUBE_POD, dc_namespace(snapshot), NULL, NULL},
+        .limit = PAGE_ITEMS,
+        .continue_token = token,
+        .reader = is_vm ? &dc_all_pods : &dc_pods_with_claims};
+
+    dc_add_request(out, &list, NULL);
+}
+
+void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
+                       struct dc_ws_source_reads *kept, struct dc_outcome *out)
+{
+    const json_t *source = dc_json_at(snapshot, "spec.source");
+    const char *ns = dc_namespace(snapshot), *name = dc_json_str(source, "name");
+    enum dc_kube_kind kind = DC_KUBE_PVC;
+
+    (void)dc_workload_parse_source_kind(source, &kind);
+    list_claims(snapshot, NULL, out);
+    if (out->failure.kind != DC_OK)
+        return;
+    list_pods(snapshot, NULL, out);
     const struct dc_kube_request requests[READS] = {
-        [CLAIMS] = {.verb = DC_KUBE_LIST,
-                    .ref = {DC_KUBE_PVC, ns, NULL, NULL},
-                    .limit = OBJECTS_MAX,
-                    .label_selector = labels.data,
-                    .field_selector = kind == DC_KUBE_PVC && name ? field : NULL},
-        /* The launcher pod that owns a hotplug pod need not have a PVC. */
-        [PODS] = {.verb = DC_KUBE_LIST,
-                  .ref = {DC_KUBE_POD, ns, NULL, NULL},
-                  .limit = OBJECTS_MAX,
-                  .reader =
-                      kind == DC_KUBE_VIRTUALMACHINE ? &dc_all_pods : &dc_pods_with_claims},
         [CLASSES] = {.verb = DC_KUBE_LIST, .ref = {DC_KUBE_SNAPSHOTCLASS, NULL, NULL, NULL}},
         [GROUP_CLASSES] = {.verb = DC_KUBE_LIST,
                            .ref = {DC_KUBE_GROUPSNAPSHOTCLASS, NULL, NULL, NULL}},
@@ -88,14 +117,8 @@ void dc_ws_read_source(struct dc_view *v, const json_t *snapshot,
     kept->stop_records = json_object();
     dc_add_stop_records(v, kept->stop_records);
     out->step = DC_WS_READING_SOURCE;
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = CLASSES; i < n; i++)
         dc_add_request(out, &requests[i], NULL);
-}
-
-/* Returns false if the list has further pages. */
-static bool is_last_page(const json_t *list)
-{
-    return !dc_json_text_or_empty(list, "metadata.continue")[0];
 }
 
 /* Sets a refusal for errors that the user can fix. */
@@ -119,12 +142,6 @@ static void check_responses(const struct dc_answer *answers, size_t n, const jso
             ret->message, sizeof ret->message,
             "the cluster has no VolumeSnapshots. " DC_WS_ADVISE_STOP
             ", or install kubernetes-csi/external-snapshotter if your CSI driver supports it");
-    } else if (!is_last_page(answers[CLAIMS].body) || !is_last_page(answers[PODS].body)) {
-        ret->reason = "TooManyObjects";
-        (void)snprintf(ret->message, sizeof ret->message,
-                       "the namespace has more than %d PVCs or pods, which is the limit. "
-                       "Delete unused ones, and create the snapshot again",
-                       OBJECTS_MAX);
     }
     for (size_t i = 0; i < n && !ret->reason; i++)
         if (answers[i].answer == DC_KUBE_DENIED || answers[i].answer == DC_KUBE_INVALID) {
@@ -163,13 +180,47 @@ static void store_responses(const struct dc_view *v, struct dc_ws_source_reads *
     const json_t *workload = get_response_body(v, WORKLOAD);
 
     reads->has_first_round = true;
-    reads->claims = hold_listed_items(v, CLAIMS);
-    reads->pods = hold_listed_items(v, PODS);
+    reads->claims = json_array();
+    reads->pods = json_array();
     reads->classes = hold_listed_items(v, CLASSES);
     reads->group_classes = hold_listed_items(v, GROUP_CLASSES);
     reads->instance = json_incref(get_response_body(v, INSTANCE));
     /* revert_temporary_stop() changes the workload. */
     reads->workload = json_deep_copy(workload);
+}
+
+/* Keeps the PVCs and pods in the responses, and requests the pages that follow. */
+static void follow_pages(const struct dc_view *v, const json_t *snapshot,
+                         struct dc_ws_source_reads *reads, struct dc_ws_refusal *refusal,
+                         struct dc_outcome *out)
+{
+    const char *claims_token = "", *pods_token = "";
+
+    for (size_t i = 0; i < v->n_answers; i++) {
+        const json_t *page = v->answers[i].body;
+        const bool has_pods = dc_json_text_is(page, "kind", "PodList");
+
+        if (!has_pods && !dc_json_text_is(page, "kind", "PersistentVolumeClaimList"))
+            continue;
+        (void)json_array_extend(has_pods ? reads->pods : reads->claims,
+                                json_object_get(page, "items"));
+        *(has_pods ? &pods_token : &claims_token) =
+            dc_json_text_or_empty(page, "metadata.continue");
+    }
+    if (json_array_size(reads->claims) > OBJECTS_MAX ||
+        json_array_size(reads->pods) > OBJECTS_MAX) {
+        (void)dc_ws_refuse(
+            refusal, "TooManyObjects",
+            "the namespace has more than %d PVCs or pods with PVCs, which is the "
+            "limit. Delete unused ones, and create the snapshot again",
+            OBJECTS_MAX);
+        return;
+    }
+    if (claims_token[0])
+        list_claims(snapshot, claims_token, out);
+    if (pods_token[0])
+        list_pods(snapshot, pods_token, out);
+    out->step = DC_WS_READING_PAGES;
 }
 
 /*
@@ -238,7 +289,7 @@ static void list_workloads(const json_t *snapshot, struct dc_outcome *out)
     struct dc_kube_request list = {
         .verb = DC_KUBE_LIST,
         .ref = {DC_KUBE_STATEFULSET, dc_namespace(snapshot), NULL, NULL},
-        .limit = OBJECTS_MAX};
+        .limit = PAGE_ITEMS};
 
     dc_add_request(out, &list, NULL);
     list.ref.kind = DC_KUBE_DEPLOYMENT;
@@ -309,7 +360,9 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions =
         index_responses(v, dc_workload_get_revision_kind(reads->workload), "metadata.name");
+    dc_autojson json_t *earlier = dc_ws_list_earlier_pvcs(v, snapshot);
     struct dc_ws_findings findings = {.workload = reads->workload,
+                                      .earlier_claims = earlier,
                                       .claims = reads->claims,
                                       .pods = reads->pods,
                                       .volumes = volumes,
@@ -323,7 +376,13 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
                                       .deployments = get_listed_workloads(v, "DeploymentList"),
                                       .revisions = revisions};
     dc_autojson json_t *status = build_status(v, snapshot, found, &findings, refusal);
+    dc_autojson json_t *uncopyable = dc_ws_find_uncopyable_pvcs(v, snapshot, status);
 
+    if (json_object_size(uncopyable) > 0) {
+        findings.uncopyable = uncopyable;
+        json_decref(status);
+        status = build_status(v, snapshot, found, &findings, refusal);
+    }
     findings.blocking_group = dc_ws_find_blocking_group(v, snapshot, status);
     if (findings.blocking_group) {
         json_decref(status);
@@ -332,7 +391,6 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
                      dc_json_text_or_empty(status, "volumeGroupSnapshot.message"));
     }
     dc_ws_check_losses(v, snapshot, status, refusal);
-    dc_ws_check_copy_classes(v, snapshot, status, refusal);
     if (!refusal->reason)
         dc_set_status(out, dc_steal(status));
 }
@@ -350,6 +408,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
                             struct dc_outcome *out)
 {
     const bool is_first = v->step == DC_WS_READING_SOURCE;
+    const bool is_listing = is_first || v->step == DC_WS_READING_PAGES;
     DC_AUTO(dc_ws_source_reads_done) struct dc_ws_source_reads reads = take_reads(kept);
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
 
@@ -359,20 +418,28 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
         check_stop_permission(v, snapshot, refusal);
     if (refusal->reason)
         return true;
-    if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !reads.has_first_round)) ||
-        has_failed(v))
+    if ((!is_listing && v->step != DC_WS_READING_VOLUMES) ||
+        (!is_first && !reads.has_first_round) || has_failed(v))
         return false;
     if (is_first) {
         store_responses(v, &reads);
         out->incomplete |=
             !revert_temporary_stop(v, snapshot, reads.stop_records, reads.workload);
     }
+    if (is_listing)
+        follow_pages(v, snapshot, &reads, refusal, out);
+    if (refusal->reason)
+        return true;
+    if (out->n_requests > 0) {
+        *kept = take_reads(&reads);
+        return true;
+    }
     dc_workload_find_volumes(dc_json_at(snapshot, "spec.source"), reads.workload, reads.claims,
                              &found);
     dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found);
-    if (is_first)
+    if (is_listing)
         read_volumes(&reads, found.claims, out);
-    if (is_first && dc_json_at(snapshot, "spec.copy"))
+    if (is_listing && dc_json_at(snapshot, "spec.copy"))
         read_for_stop(snapshot, found.claims, out);
     if (out->n_requests > 0)
         *kept = take_reads(&reads);

@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
+#include "schedules/pvc_outcome.h"
 #include "schedules/scheduled_snapshot.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/expiry.h"
@@ -19,6 +20,7 @@
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
+#include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 
 /* Values of view->step. */
@@ -217,6 +219,42 @@ static json_t *make_request(const json_t *schedule, const char *taken)
     return json_incref(dc_json_at(schedule, "status.lastRequest"));
 }
 
+/* --- A namespace without data --- */
+
+static bool is_of_namespace(const json_t *schedule)
+{
+    const json_t *selector = dc_json_at(schedule, "spec.source.selector");
+
+    return selector && json_object_size(json_object_get(selector, "matchLabels")) == 0 &&
+           json_array_size(json_object_get(selector, "matchExpressions")) == 0;
+}
+
+/* A schedule that comes from a backup had data in its earlier life. */
+static bool had_volumes(struct dc_view *v, const json_t *schedule)
+{
+    if (dc_json_bool(schedule, "status.hadVolumes") || dc_is_restored_object(schedule) ||
+        dc_json_annotation(schedule, DC_ANNOTATION_RECOVERED_FROM))
+        return true;
+    dc_autojson json_t *earlier = dc_ws_list_earlier_pvcs(v, schedule);
+
+    return json_array_size(earlier) > 0;
+}
+
+static bool has_data(struct dc_view *v, const char *ns)
+{
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, ns), *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        const enum dc_pvc_outcome outcome =
+            dc_judge_pvc(&(struct dc_pvc_facts){.claim = claim}).outcome;
+
+        if (outcome == DC_PVC_CAPTURED || outcome == DC_PVC_MISSING)
+            return true;
+    }
+    return false;
+}
+
 /* --- The status --- */
 
 static bool is_manual(const json_t *schedule)
@@ -228,17 +266,21 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
                            const struct dc_ws_schedule_plan *plan)
 {
     const bool takes = plan->action == DC_WS_SCHEDULE_TAKE;
+    const bool skips = plan->action == DC_WS_SCHEDULE_SKIP;
 
     return json_pack(
-        "{ss sb so* so* ss* so* so so sO* sO*}", "phase", "Scheduled", "readyToUse", false,
+        "{ss sb so* so* ss* so* so so sO* sO* so*}", "phase", "Scheduled", "readyToUse", false,
         "lastRequest", make_request(schedule, takes ? starting : NULL), "lastScheduleTime",
-        takes && plan->is_due ? dc_time_to_json(plan->due_s)
-                              : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
+        skips || (takes && plan->is_due)
+            ? dc_time_to_json(plan->due_s)
+            : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
         dc_time_to_json(plan->success_s), "overdueTime", dc_time_to_json(plan->overdue_s),
         "adoptedUntil", dc_time_to_json(dc_scheduled_find_adopted_until(schedule, members)),
         "lastEviction", dc_json_at(schedule, "status.lastEviction"), "skippedUntil",
-        dc_json_at(schedule, "status.skippedUntil"));
+        dc_json_at(schedule, "status.skippedUntil"), "emptyUntil",
+        skips ? dc_time_to_json(plan->due_s)
+              : json_incref(dc_json_at(schedule, "status.emptyUntil")));
 }
 
 /* Builds status.timing, from the fields that decide when the schedule runs. */
@@ -410,8 +452,10 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         dc_json_str(schedule, "spec.backupRequest") && find_request(schedule, m->starting);
     if (o.starting == DC_WS_STARTING_NONE)
         m->refusal[0] = '\0';
-    const bool is_untried =
-        o.n_taken == 0 && o.starting == DC_WS_STARTING_NONE && !o.requested && !o.suspended;
+    const bool had_data = is_of_namespace(schedule) && had_volumes(v, schedule);
+    o.is_empty = is_of_namespace(schedule) && !had_data && !has_data(v, dc_namespace(schedule));
+    const bool is_untried = o.n_taken == 0 && o.starting == DC_WS_STARTING_NONE &&
+                            !o.requested && !o.suspended && !o.is_empty;
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
@@ -419,6 +463,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         (void)dc_json_put(out->status, "skippedUntil", json_string(v->now));
         (void)dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
     }
+    if (had_data)
+        (void)dc_json_put(out->status, "hadVolumes", json_true());
     if (is_untried)
         report_check(schedule, &m->check, out);
     if (!handle_snapshot_limit(v, schedule, &o, m, plan.action, out))

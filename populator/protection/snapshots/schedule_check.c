@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/process/runtime.h"
-#include "schedules/scheduled_snapshot.h"
+#include "schedules/pvc_outcome.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/plan.h"
 
@@ -26,12 +26,16 @@ static void refuse_exclusion(const json_t *status, struct dc_ws_refusal *ret)
     size_t i;
 
     json_array_foreach (json_object_get(status, "excludedVolumes"), i, volume) {
-        if (!dc_snapshot_excludes_claim(volume))
-            continue;
-        ret->reason = "Incomplete";
-        (void)snprintf(ret->message, sizeof ret->message, "snapshots will lack PVC %s: %s",
-                       dc_json_text_or_empty(volume, "name"),
-                       dc_json_text_or_empty(volume, "message"));
+        const enum dc_pvc_outcome outcome = dc_get_recorded_outcome(volume);
+
+        /* The storage of such a PVC can be checked only once it is bound. */
+        if (outcome == DC_PVC_NO_DATA || dc_json_text_is(volume, "reason", DC_PVC_NOT_READY)) {
+            ret->reason = ret->reason ? ret->reason : DC_PVC_NOT_READY;
+        } else if (outcome == DC_PVC_MISSING) {
+            (void)dc_ws_refuse(ret, "Incomplete", "snapshots will lack PVC %s: %s",
+                               dc_json_text_or_empty(volume, "name"),
+                               dc_json_text_or_empty(volume, "message"));
+        }
     }
 }
 
@@ -93,7 +97,7 @@ bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_w
      * The workload may be applied a moment after its schedule, and its PVCs take time to bind.
      */
     const bool reports =
-        refusal.reason && check->tries > 1 && strcmp(refusal.reason, "ClaimNotReady") != 0;
+        refusal.reason && check->tries > 1 && strcmp(refusal.reason, DC_PVC_NOT_READY) != 0;
     (void)snprintf(check->problem, sizeof check->problem, "%s", reports ? refusal.message : "");
     check->losses = refusal.losses;
     check->generation = dc_json_int(schedule, "metadata.generation");

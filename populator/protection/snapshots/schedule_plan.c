@@ -86,6 +86,9 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct schedu
         dc_plan_condition(&p->condition, false, "Refused", "%s", o->refusal);
     else if (o->suspended)
         dc_plan_condition(&p->condition, false, "Suspended", "spec.suspend is true");
+    else if (o->is_empty)
+        dc_plan_condition(&p->condition, true, "OnSchedule",
+                          "the namespace has no data to back up yet, so runs are skipped");
     else if (o->obstacle)
         dc_plan_condition(&p->condition, false, "CannotSnapshot", "%s", o->obstacle);
     else if (s->n_unready >= UNREADY_MAX)
@@ -175,7 +178,7 @@ static void plan_time(const struct dc_ws_scheduled *o, const struct schedule_sum
         p->wake_s = DC_SCHEDULE_NEVER;
     if (p->wake_s > o->now_s)
         return;
-    p->action = DC_WS_SCHEDULE_TAKE;
+    p->action = o->is_empty && !o->requested ? DC_WS_SCHEDULE_SKIP : DC_WS_SCHEDULE_TAKE;
     p->is_due = next_s <= o->now_s;
     p->due_s = DC_MIN(next_s, o->now_s);
 }

@@ -38,6 +38,7 @@ struct dc_ws_scheduled {
     const char *problem;  /* Why the schedule is invalid, or "". */
     const char *obstacle; /* Why the first snapshot would fail or be incomplete, or NULL. */
     bool suspended;
+    bool is_empty; /* The source is a namespace that has never had anything to back up. */
     const struct dc_ws_member *taken;
     size_t n_taken;
     struct dc_retention keep;
@@ -52,6 +53,7 @@ struct dc_ws_scheduled {
 enum dc_ws_schedule_action {
     DC_WS_SCHEDULE_NO_ACTION,
     DC_WS_SCHEDULE_TAKE,   /* Record the next snapshot's time and name in the status. */
+    DC_WS_SCHEDULE_SKIP,   /* Record that the run had nothing to back up. */
     DC_WS_SCHEDULE_CREATE, /* Create the recorded snapshot. */
     DC_WS_SCHEDULE_MARK,   /* Set the snapshot's status.schedule. */
     DC_WS_SCHEDULE_REMOVE,
@@ -59,7 +61,7 @@ enum dc_ws_schedule_action {
 
 struct dc_ws_schedule_plan {
     enum dc_ws_schedule_action action;
-    int64_t due_s; /* For DC_WS_SCHEDULE_TAKE, the snapshot's nominal time. */
+    int64_t due_s; /* The nominal time of the run that is taken or skipped. */
     bool is_due;   /* False if the snapshot is taken only on request. */
     const struct dc_ws_member *victim; /* The snapshot to delete, for DC_WS_SCHEDULE_REMOVE. */
     int64_t wake_s;    /* When to reconcile again, or DC_SCHEDULE_NEVER to wait for an event. */

@@ -11,7 +11,6 @@
 #include "base/num.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
@@ -19,6 +18,7 @@
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
+#include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 #include "workloads/paused_copy.h"
 
@@ -65,6 +65,7 @@ struct observation {
     const json_t *group; /* The VolumeGroupSnapshot, or NULL. */
     /* status.volumes with the names of the group's members, or NULL until all are known. */
     const json_t *named;
+    bool lacks_member; /* A member of the ready group has not appeared in time. */
     /* These arrays are in the order of status.volumes. */
     const json_t *volume_snapshots[DC_WORKLOAD_VOLUMES]; /* NULL if missing. */
     struct dc_ws_copy copies[DC_WORKLOAD_VOLUMES];
@@ -305,7 +306,9 @@ static void observe_members(struct dc_view *v, struct observation *s, struct dc_
     s->observed.refusal = "";
     if (dc_ws_group_has_all_members(volumes))
         s->named = volumes;
-    else if (dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS))
+    else
+        s->lacks_member = dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS);
+    if (s->lacks_member)
         s->observed.refusal =
             "the VolumeGroupSnapshot has no readable VolumeSnapshot for one of the PVCs";
 }
@@ -562,20 +565,6 @@ static void set_status(const struct dc_view *v, const struct observation *s,
 
 /* --- Requests --- */
 
-/*
- * Deletes a copy, VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
- * evidence, because the UID changes if a backup tool restores the WorkloadSnapshot.
- */
-static void delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
-                                const json_t *part, struct dc_outcome *out)
-{
-    char name[DC_LABEL_SIZE];
-
-    dc_destroy(
-        out, kind, part,
-        dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
-}
-
 static void create_or_delete_copy(struct dc_view *v, const struct observation *s, size_t i,
                                   bool create, struct dc_outcome *out)
 {
@@ -583,7 +572,7 @@ static void create_or_delete_copy(struct dc_view *v, const struct observation *s
     const json_t *claim = s->copies[i].claim;
 
     if (!create && claim && !dc_json_is_deleting(claim))
-        delete_owned_object(s->snapshot, DC_KUBE_PVC, claim, out);
+        dc_ws_delete_owned_object(s->snapshot, DC_KUBE_PVC, claim, out);
     if (!create || claim)
         return;
     if (dc_view_get(v, DC_KUBE_CLONE, s->observed.ns, s->volumes[i].name))
@@ -607,7 +596,7 @@ static void change_volumes(struct dc_view *v, const struct observation *s, bool 
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            delete_owned_object(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
+            dc_ws_delete_owned_object(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
     }
 }
 
@@ -667,7 +656,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_build_group_snapshot(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
-        delete_owned_object(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
+        dc_ws_delete_owned_object(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
         break;
     case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:
@@ -714,6 +703,10 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
         return;
     }
     observe_members(v, &s, out);
+    if (dc_ws_drop_vanished_pvc(v, snapshot, s.lacks_member ? s.group : NULL, out)) {
+        m->order = ORDER_NONE;
+        return;
+    }
     if (dc_json_at(snapshot, "status.copy"))
         observe_copies(v, m, &s, out);
     if (dc_json_is_deleting(snapshot)) /* Garbage collection deletes the VolumeSnapshots. */

@@ -4,4 +4,4 @@ decant_library(workloads CONVERSION
         placement.c readiness.c replica_checks.c restart_trial.c run_state.c stop.c stop_checks.c
         stop_pods.c stop_reads.c stop_records.c stopped.c turns.c vm_checks.c workload.c
         pod_revision.c vm_spec.c
-    LINK decant_base decant_kube decant_runtime decant_shared)
+    LINK decant_base decant_kube decant_runtime decant_schedules decant_shared)

@@ -18,6 +18,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
 #include "runtime/storage/storage_class.h"
+#include "schedules/pvc_outcome.h"
 
 bool dc_workload_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 {
@@ -185,12 +186,12 @@ static void add_volume(struct dc_workload_volumes *v, const json_t *volume, cons
     if (claim) {
         add_claim(v, claim);
     } else if (json_object_get(volume, "ephemeral")) {
-        dc_workload_exclude_volume(v, name, "EphemeralVolume",
+        dc_workload_exclude_volume(v, name, DC_PVC_EPHEMERAL,
                                    "it is an ephemeral volume, which is deleted with its pod");
     } else if (!is_without_data(volume)) {
         (void)snprintf(text, sizeof text, "a volume of type %s is not a PersistentVolumeClaim",
                        get_volume_type(volume));
-        dc_workload_exclude_volume(v, name, "NotAClaim", text);
+        dc_workload_exclude_volume(v, name, DC_PVC_NOT_A_CLAIM, text);
     }
 }
 
@@ -272,26 +273,35 @@ static void add_vm_state_pvcs(struct dc_workload_volumes *v, const json_t *vm,
         add_claim(v, legacy);
 }
 
-/*
- * Recognises the temporary PVCs of exports and restore tests, which an empty selector would
- * match.
- */
-static bool is_temporary(const json_t *claim)
-{
-    const char *manager = dc_json_label(claim, "app.kubernetes.io/managed-by");
+/* How many excluded PVCs are listed for each reason. A namespace may have thousands of jobs. */
+#define LISTED_MAX 200
 
-    return dc_json_label(claim, DC_LABEL_TEMPORARY) ||
-           (manager && strcmp(manager, DC_CONTROLLER) == 0);
+static size_t count_excluded(const struct dc_workload_volumes *v, const char *reason)
+{
+    const json_t *item;
+    size_t i, n = 0;
+
+    json_array_foreach (v->excluded, i, item)
+        n += dc_json_text_is(item, "reason", reason);
+    return n;
 }
 
+/* Excluded PVCs are sorted out here, so that they do not count towards the limit. */
 static void add_all_pvcs(struct dc_workload_volumes *v, const json_t *claims)
 {
     const json_t *claim;
     size_t i;
 
-    json_array_foreach (claims, i, claim)
-        if (!is_temporary(claim))
+    json_array_foreach (claims, i, claim) {
+        const struct dc_pvc_verdict verdict =
+            dc_judge_pvc(&(struct dc_pvc_facts){.claim = claim, .request = DC_PVC_BY_SELECTOR});
+
+        if (verdict.outcome != DC_PVC_EXCLUDED)
             add_claim(v, dc_name(claim));
+        else if (strcmp(verdict.reason, DC_PVC_TEMPORARY) != 0 &&
+                 count_excluded(v, verdict.reason) < LISTED_MAX)
+            dc_workload_exclude_volume(v, dc_name(claim), verdict.reason, verdict.message);
+    }
 }
 
 static void add_named_pvcs(struct dc_workload_volumes *v, const json_t *names)

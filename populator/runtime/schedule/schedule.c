@@ -308,6 +308,7 @@ int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *re
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.schedule: \"%s\" specifies a date that does not exist", text);
     s.skipped_until_s = dc_time_s(object, "status.skippedUntil");
+    s.empty_until_s = dc_time_s(object, "status.emptyUntil");
     *ret = s;
     return 0;
 }
@@ -333,7 +334,7 @@ int64_t dc_schedule_due(const struct dc_schedule *s, int64_t last_s, int64_t now
 
 int64_t dc_schedule_overdue(const struct dc_schedule *s, int64_t last_s, int64_t grace_min_s)
 {
-    const int64_t next_s = dc_schedule_next(s, last_s);
+    const int64_t next_s = dc_schedule_next(s, DC_MAX(last_s, s->empty_until_s));
     const int64_t due_s = next_s <= s->skipped_until_s ? dc_schedule_next(s, next_s) : next_s;
 
     if (due_s == DC_SCHEDULE_NEVER)

@@ -42,6 +42,8 @@ struct dc_schedule {
      * late.
      */
     int64_t skipped_until_s;
+    /* From status.emptyUntil. No run up to this time had anything to back up. */
+    int64_t empty_until_s;
 };
 
 /*

@@ -18,7 +18,9 @@
 #define DAMAGED(key)    "b." #key ".state=damaged b." #key ".problem=torn "
 #define UNFINISHED(key) "b." #key ".state=unfinished "
 #define OF_WEB(key)     "b." #key ".name=web-19700103-000000 "
-#define NO_DATA         "b.p.v.data=null b.q.v.data=null b.r.v.data=null "
+#define LACKS(key, volume) \
+    "b." #key ".state=partial b." #key ".v." volume "=null b." #key ".missing=['" volume "'] "
+#define NO_DATA "b.p.v.data=null b.q.v.data=null b.r.v.data=null "
 
 static const json_t *facts;
 
@@ -161,8 +163,11 @@ TEST(a_bad_backup_is_never_replaced_by_an_older_one)
         {"the latest is suspect", "b.r.suspect=true", "4 of 4"},
         {"the latest has a problem", "b.r.problem=plain says=plain", "waits"},
         {"the latest is unreadable", "b.r.state=unreadable", "error"},
-        {"the latest is partial and lacks the volume",
-         "b.r.state=partial b.r.v.data=null says=partial", "waits"},
+        {"the latest is partial and lacks the volume", LACKS(r, "data") "says=partial",
+         "waits"},
+        {"its last copy is wanted", LACKS(r, "data") "mixed=true", "3 of 4"},
+        {"it has no copy", NO_DATA LACKS(r, "data") "mixed=true says=partial", "waits"},
+        {"a new volume beside a missing one", NO_DATA LACKS(r, "logs"), "empty"},
         {"the latest is damaged", DAMAGED(r) "says=1970-01-03T00:00:00Z", "waits"},
         {"its alternative cannot be read", DAMAGED(r) "down=" DAY(3), "error"},
         {"its alternative is partial", DAMAGED(r) "b.q.state=partial says=" DAY(2), "waits"},
@@ -187,12 +192,12 @@ TEST(a_bad_backup_is_never_replaced_by_an_older_one)
         {"a name resolves the split", "b.r.v.data=line=b name=" DAY(4), "4 of 4"},
         {"the named backup lacks the volume", "b.q.v.data=null name=" DAY(3), "waits"},
         {"the same with allowMixed", "b.q.v.data=null mixed=true name=" DAY(3), "2 of 4"},
-        {"the latest is partial", "b.r.state=partial says=partial", "waits"},
+        {"the latest lacks another volume", LACKS(r, "logs"), "4 of 4"},
         {"a partial backup by name", "b.r.state=partial name=" DAY(4), "4 of 4"},
         {"a named partial backup lacks the volume",
-         "b.r.state=partial b.r.v.data=null says=partial name=" DAY(4), "waits"},
+         LACKS(r, "data") "says=partial name=" DAY(4), "waits"},
         {"the backup before the named one is partial",
-         "b.r.v.data=null b.q.state=partial says=partial name=" DAY(4), "waits"},
+         "b.r.v.data=null " LACKS(q, "data") "says=partial name=" DAY(4), "waits"},
         {"the named backup is unreadable", "b.r.state=unreadable name=" DAY(4), "error"},
         {"an unknown name", "name=typo", "waits"},
         {"the named backup cannot be read", "down=" DAY(3) " name=" DAY(3), "error"},
@@ -251,6 +256,21 @@ TEST(the_volumes_of_a_workload_come_from_one_backup)
         {"a backup was taken before this PVC was created", "b.q=null b.r.v={'logs':'line=new'}",
          "2 of 4"},
         {"a later backup lacks the sibling", "b.r.v.logs=null", "4 of 4"},
+        {"the sibling's restore passed over a partial backup", SIBLING(3, 4) LACKS(r, "logs"),
+         "3 of 4"},
+        {"that backup cannot be read", SIBLING(3, 4) LACKS(r, "logs") "down=" DAY(4), "error"},
+        {"that backup is chosen by name",
+         SIBLING(3, 4) LACKS(r, "logs") "says='does not match' name=" DAY(4), "waits"},
+        {"the partial backup is newer than that restore", LACKS(r, "logs"), "4 of 4"},
+        {"the sibling was removed before its restore", SIBLING(3, 4) "b.r.v.logs=null",
+         "4 of 4"},
+        {"an unrelated backup cannot be read", "down=" DAY(4), "2 of 3"},
+        {"another schedule's backup cannot be read",
+         OF_WEB(r) "b.r.v.logs=null down=web-19700103-000000", "2 of 3"},
+        {"the second sibling's partial backup cannot be read",
+         "sibling='other line=u' second='logs line=new from=" DAY(3) " latest=" DAY(
+             4) "' " LACKS(r, "logs") "down=" DAY(4),
+         "error"},
         {"that later backup is unfinished", UNFINISHED(r) "b.r.v.logs=null", "2 of 3"},
         {"that later backup is another schedule's", OF_WEB(r) "b.r.v.logs=null", "2 of 3"},
         {"a second sibling decides",
@@ -278,6 +298,28 @@ TEST(the_volumes_of_a_workload_come_from_one_backup)
 
     scene_check(BUCKET SIBLING(2, 3), rows, DC_LEN(rows), choose);
 }
+
+static void find_earlier_copy(struct scene *s)
+{
+    struct dc_backup slots[3];
+    DC_AUTO(release_backups) struct dc_catalogue c = {.backups = slots};
+    const char *key;
+    json_t *item;
+
+    json_object_foreach (json_object_get(s->objects, "b"), key, item)
+        add_backup(&c, item);
+    scene_add(s, dc_catalogue_has_earlier_copy(&c, &c.backups[2], "data"), "found");
+}
+
+static const struct scene_case only_a_finished_backup_of_the_schedule_is_an_earlier_copy[] = {
+    {"the previous backup has it", "", "found"},
+    {"no earlier backup has it", "b.q.v.data=null", ""},
+    {"that backup is unfinished", UNFINISHED(q), ""},
+    {"it is another schedule's", OF_WEB(q), ""},
+};
+
+SCENE_TEST(only_a_finished_backup_of_the_schedule_is_an_earlier_copy, BUCKET "b.p.v.data=null ",
+           find_earlier_copy);
 
 TEST(the_choice_agrees_with_the_namespaces_own_export)
 {

@@ -2,7 +2,11 @@
 /* test_exports_contents.c - a backup's manifests give back what its snapshot had recorded. */
 #include <string.h>
 
+#include <string.h>
+
 #include "backup_manifests/contents.h"
+#include "backup_manifests/volumes.h"
+#include "chain/manifests_header.h"
 #include "decant/cleanup.h"
 #include "exports/manifests/manifests.h"
 #include "lib/scene.h"
@@ -24,6 +28,27 @@ static void add_level(json_t *object, int64_t levels)
 {
     for (; levels > 0; levels--)
         object = dc_json_object_at(object, "level");
+}
+
+static void add_uncaptured_volumes(struct scene *s, const char *text)
+{
+    dc_autojson json_t *unbound = NULL;
+    struct dc_err err = {0};
+    const json_t *claim;
+    size_t i;
+
+    for (const char *at = text; (at = strstr(at, DC_MANIFESTS_UNCAPTURED));) {
+        at += strlen(DC_MANIFESTS_UNCAPTURED);
+        scene_add(s, true, "without=%.*s", (int)strcspn(at, ":"), at);
+    }
+    assert_int_equal(dc_recovery_read_unbound_pvcs(text, &unbound, &err), 0);
+    json_array_foreach (unbound, i, claim) {
+        dc_autojson json_t *original = dc_recovery_original(claim);
+
+        scene_add(s, true, "unbound=%s/%s/%s", dc_json_str(claim, "metadata.name"),
+                  dc_json_str(original, "storageClassName"),
+                  dc_json_str(claim, "spec.dataSourceRef.name"));
+    }
 }
 
 static void list_contents(struct scene *s)
@@ -55,6 +80,7 @@ static void list_contents(struct scene *s)
     scene_add(s, dc_json_at(contents, "missingVolumes"), "lacks=%s",
               dc_json_str(contents, "missingVolumes"));
     scene_add(s, dc_json_bool(contents, "rolling"), "rolling");
+    add_uncaptured_volumes(s, text);
 }
 
 static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
@@ -75,7 +101,19 @@ static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
     {"the backup is partial",
      "s.status.excludedVolumes=[{'name':'logs'}] e.status.push.missingVolumes=['logs']",
      "lacks=logs"},
-    {"it lacks only a hostPath", "s.status.excludedVolumes=[{'name':'host'}]", ""},
+    {"it lacks only a hostPath",
+     "s.status.excludedVolumes=[{'name':'host','reason':'NotAClaim'}]", "without=host"},
+    {"an excluded PVC is not missing",
+     "s.status.excludedVolumes=[{'name':'job-v','reason':'EphemeralVolume'},{'name':'a'},"
+     "{'name':'b'},{'name':'scratch','reason':'ExcludedByLabel'}] "
+     "e.status.push.missingVolumes=['a','b']",
+     "lacks=a, b without=scratch without=job-v"},
+    {"an unbound PVC is not a volume",
+     WORKLOAD(
+         "Deployment") "s.status.excludedVolumes=[{'name':'new','reason':'ClaimNeverBound',"
+                       "'claim':{'spec':{'storageClassName':'late','dataSourceRef':{'name':'"
+                       "data'}}}}]",
+     "same without=new unbound=new/late/data"},
     {"its replicas stopped together", "s.status.sourceIndications=[{'indication':'Stopped'}]",
      ""},
     {"they stopped in turn", "s.status.sourceIndications=[{'indication':'Rolling'}]",

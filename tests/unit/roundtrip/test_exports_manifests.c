@@ -200,18 +200,22 @@ TEST(manifests_list_what_was_left_out)
     assert_non_null(strstr(
         dc_json_str(json_array_get(dc_json_at(export, "status.conditions"), 0), "message"),
         "sockets (1): s"));
-    json_t *all = define("{'excludedVolumes':[{'name':'logs'},{'name':'nfs'}]}", "data", "{}");
+    json_t *all =
+        define("{'excludedVolumes':[{'name':'logs'},{'name':'nfs','reason':'NotAClaim',"
+               "'message':'no PVC'}]}",
+               "data", "{}");
     assert_string_equal(dc_json_annotation(json_array_get(all, 0), DC_ANNOTATION_NOT_EXPORTED),
                         "logs, nfs");
     assert_true(dc_json_put(dc_json_at(export, "status"), "definitions", all));
     dc_autofree char *whole = dc_ex_manifests_make(export, &err);
     assert_non_null(whole);
-    assert_non_null(strstr(whole, "lacks these volumes, which are not PVCs: logs, nfs\n"));
+    assert_non_null(strstr(whole, "# Not captured: nfs: no PVC\n"));
     assert_true(
         dc_json_put(dc_json_at(export, "status"), "push", load("{'missingVolumes':['logs']}")));
     dc_autofree char *text = dc_ex_manifests_make(export, &err);
     assert_non_null(text);
-    assert_non_null(strstr(text, "It lacks these volumes: logs, nfs\n# Left out of data: "
+    assert_non_null(strstr(text, "It lacks these volumes: logs\n# Not captured: nfs: no PVC\n"
+                                 "# Left out of data: "
                                  "sockets (1): s\n# Losses: none\n# Checksum"));
 }
 

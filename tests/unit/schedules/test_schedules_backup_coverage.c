@@ -4,6 +4,7 @@
 #include "lib/test.h"
 #include "runtime/cache_names.h"
 #include "schedules/backup_coverage.h"
+#include "schedules/pvc_outcome.h"
 
 /* Times are seconds since the epoch. The clock shows 50. */
 #define AT(s) "=1970-01-01T00:00:" #s "Z "
@@ -41,7 +42,8 @@ static void describe_coverage(struct scene *s)
     SCENE_FLAG(s, c, has_earlier_backups);
 }
 
-#define GOOD "Protected by:e due@50 new@30"
+#define EXCLUDED "data#" DC_LABEL_EXCLUDE "='true' "
+#define GOOD     "Protected by:e due@50 new@30"
 
 static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
     {"a recent scheduled backup", "", GOOD},
@@ -49,6 +51,10 @@ static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
     {"a deleted schedule", "cron.kind=null", "Unscheduled by:e new@30"},
     {"a suspended schedule", "cron.spec.suspend=true", "Unscheduled by:e new@30"},
     {"no export", "e.kind=null", "Unprotected"},
+    {"an excluded PVC", EXCLUDED "e.kind=null", "Excluded"},
+    {"an earlier backup has it", EXCLUDED ALSO_IN_FIRST LAST "lastCopyOf=['x']",
+     "Excluded by:e old@20"},
+    {"a schedule backs it up by name", EXCLUDED, GOOD},
     {"an export in another namespace", "e.metadata.namespace=other", "Unprotected"},
     {"a backup of other PVCs", LAST "lastCopyOf=['x']", "Unprotected"},
     {"the deadline has passed", "e.status.backupDeadline" AT(49), "Overdue by:e due@49 new@30"},
@@ -136,6 +142,15 @@ static const struct scene_case only_a_readable_backup_of_this_volume_protects_it
 
 SCENE_TEST(only_a_readable_backup_of_this_volume_protects_it, BASE LAST "startTime" AT(25),
            describe_usability);
+
+TEST(ephemeral_volumes_are_left_out)
+{
+    dc_autojson json_t *claim =
+        json_pack("{s{ss s[{ss ss sb}]}}", "metadata", "name", "job-v", "ownerReferences",
+                  "kind", "Pod", "name", "job", "controller", true);
+
+    assert_false(dc_claim_needs_backup(claim));
+}
 
 TEST(working_copies_are_left_out)
 {

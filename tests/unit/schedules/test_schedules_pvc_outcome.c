@@ -101,6 +101,18 @@ static const struct scene_case a_restore_leaves_static_shared_volumes_alone[] = 
 };
 SCENE_TEST(a_restore_leaves_static_shared_volumes_alone, BASE, judge_pvc);
 
+TEST(a_live_pvc_is_excluded_for_one_reason)
+{
+    dc_autojson json_t *claim =
+        json_pack("{s{s{ss}} s{ss} s{ss}}", "metadata", "labels", DC_LABEL_EXCLUDE, "true",
+                  "spec", "volumeName", "pv", "status", "phase", "Bound");
+
+    assert_true(dc_pvc_is_excluded_as(claim, DC_PVC_LABELLED));
+    assert_false(dc_pvc_is_excluded_as(claim, DC_PVC_EPHEMERAL));
+    assert_int_equal(json_object_del(claim, "metadata"), 0);
+    assert_false(dc_pvc_is_excluded_as(claim, DC_PVC_LABELLED));
+}
+
 TEST(an_unknown_reason_means_missing)
 {
     dc_autojson json_t *unknown = json_pack("{ss}", "reason", "NoCSIDriver"),

@@ -63,8 +63,8 @@ TEST(refusals_say_what_to_do)
         const char *named, *claims, *classes, *reason, *text;
     } rows[] = {
         {"[]", "[]", "[]", "NoVolumes", "Deployment web has no PVCs"},
-        {"[\"a\"]", "[]", "[]", "ClaimNotFound", "PVC a does not exist"},
-        {"[\"a\"]", "[" CLAIM("a", "Pending") "]", "[]", "ClaimNotReady", "when it is Bound"},
+        {"[\"a\"]", "[]", "[]", "ClaimNotFound", "a: it has not been created"},
+        {"[\"a\"]", "[" CLAIM("a", "Pending") "]", "[]", "ClaimNotReady", "a: it is not bound"},
         {"[\"a\"]", "[" CLAIM("a", "Bound") "]", "[" CLASS("x", "other", "") "]", "NoVolumes",
          "no VolumeSnapshotClass for the driver d"},
         {"[\"b\"]", "[" CLAIM("b", "Bound") "]", "[" CLASS("x", "d", "") "]", "NoVolumes",
@@ -96,6 +96,24 @@ TEST(a_source_with_too_many_volumes_is_refused)
     dc_autofree char *text = dc_json_text(names);
     assert_null(begin(text, "[]", "[]", "[]", &refusal));
     assert_string_equal(refusal.reason, "TooManyVolumes");
+}
+
+TEST(ephemeral_volumes_do_not_count_towards_the_limit)
+{
+    dc_autojson json_t *source = parse("{\"selector\":{}}"), *claims = json_array();
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes found = {0};
+
+    for (int i = 0; i < 2000; i++)
+        assert_int_equal(
+            json_array_append_new(claims,
+                                  json_pack("{s{so s[{ss ss sb}]}}", "metadata", "name",
+                                            json_sprintf("job-%d", i), "ownerReferences",
+                                            "kind", "Pod", "name", "job", "controller", true)),
+            0);
+    assert_int_equal(json_array_append_new(claims, parse(CLAIM("a", "Bound"))), 0);
+    dc_workload_find_volumes(source, NULL, claims, &found);
+    assert_int_equal(json_array_size(found.claims), 1);
+    assert_int_equal(json_array_size(found.excluded), 200);
 }
 
 /*
@@ -159,7 +177,8 @@ TEST(a_vm_is_frozen_only_with_a_guest_agent)
     dc_autojson json_t *claims = parse(
         "[{\"metadata\":{\"name\":\"a\",\"annotations\":{\"cdi.kubevirt.io/x\":\"1\","
         "\"cdi.kubevirt.io/storage.contentType\":\"kubevirt\"},\"ownerReferences\":[{\"kind\":"
-        "\"DataVolume\",\"name\":\"a\"}]},\"spec\":{},\"status\":{\"phase\":\"Bound\"}}]");
+        "\"DataVolume\",\"name\":\"a\"}]},\"spec\":{\"volumeName\":\"pv\"},\"status\":{"
+        "\"phase\":\"Bound\"}}]");
     dc_autojson json_t *notes = parse("{\"cdi.kubevirt.io/storage.contentType\":\"kubevirt\","
                                       "\"cdi.kubevirt.io/storage.populatedFor\":\"a\"}");
     /* The VM's pod has equivalent hooks, for backup tools that do not know VMs. */

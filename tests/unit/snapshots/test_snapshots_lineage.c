@@ -29,6 +29,11 @@ TEST(the_annotation_of_a_pvc_needs_evidence_on_its_pv)
     static const struct scene_case rows[] = {
         {"a new history", "", "line=pv"},
         {"no PV", "pv=null", "none"},
+        {"an ephemeral volume",
+         "new.metadata.name=job-v "
+         "new.metadata.ownerReferences=[{'kind':'Pod','name':'job','controller':true}]",
+         "ephemeral=true line=pv"},
+        {"a PVC that was restored from one", "pv" LINEAGE "'ephemeral=true line=a'", "line=a"},
         {"the PV's annotation wins", "pv" LINEAGE "line=a new" LINEAGE "line=b", "line=a"},
         {"the PV has no line yet", "pv" LINEAGE "from=b", "from=b line=pv"},
         {"the PVC's annotation alone", "new" LINEAGE "line=a", "line=pv"},
@@ -257,6 +262,9 @@ TEST(a_recreated_pv_continues_the_history_of_its_pvc)
          "line=z alias=pv was=new"},
         {"the PVC is as old as the snapshot", "new" CREATED(3), "line=a alias=pv was=new"},
         {"the PVC is newer", "new" CREATED(4), "line=pv"},
+        {"the predecessor was ephemeral",
+         "s.status.volumes.0.claim" LINEAGE "'ephemeral=true line=z'",
+         "line=z alias=pv was=new"},
         {"another handle", "pv.spec.csi.volumeHandle=other", "line=pv"},
         {"no handles", "pv.spec.csi=null cof-s=null", "line=pv"},
     };
@@ -309,7 +317,7 @@ TEST(a_replaced_pvc_that_is_terminating_stops_no_snapshot)
         {"a legacy state PVC beside a labelled one", LEGACY, "new"},
         {"a legacy state PVC alone", LEGACY "new=null", "persistent-state-for-vm"},
         {"it is terminating", LEGACY "new=null old" DELETING, "NoVolumes"},
-        {"a running pod uses the terminating PVC", BY_SELECTOR "old" DELETING, "ClaimNotReady"},
+        {"a running pod uses the terminating PVC", BY_SELECTOR "old" DELETING, "new"},
         {"a finished pod uses it", BY_SELECTOR "pod.status.phase=Succeeded old" DELETING,
          "new"},
     };

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "schedules/pvc_outcome.h"
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop.h"
 #include "workloads/run_state.h"
@@ -97,8 +98,12 @@ static const struct scene_case a_snapshot_begins_only_with_every_response[] = {
     {"the selector is invalid", "read.persistentvolumeclaims=invalid", "NotAllowed"},
     {"the pods time out", "read.pods=timeout", "retries"},
     {"the pods are denied", "read.pods=denied", "NotAllowed"},
-    {"the list of PVCs is incomplete", "paged=persistentvolumeclaims", "TooManyObjects"},
-    {"the list of pods is incomplete", "paged=pods", "TooManyObjects"},
+    {"the PVC is on a second page", "secondPage.persistentvolumeclaims=19999",
+     WITH_REPLICAS(2)},
+    {"too many PVCs", "secondPage.persistentvolumeclaims=20000", "TooManyObjects"},
+    {"the most pods", "secondPage.pods=20000", WITH_REPLICAS(2)},
+    {"too many pods", "secondPage.pods=20001", "TooManyObjects"},
+    {"the list of pods never ends", "paged=pods", "retries"},
     {"the first problem is reported", "db=null read.pods=denied", "SourceNotFound"},
     {"the snapshot classes time out", "read.volumesnapshotclasses=timeout", "retries"},
     {"snapshots are not installed", "read.volumesnapshotclasses=missing", "NoVolumeSnapshots"},
@@ -137,7 +142,7 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
     {"both kinds use the PVC", WORKLOAD("set", "StatefulSet"), "data stops=set stops=db"},
     {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
     {"the PVC has no PV to read", WORKLOAD("set", "StatefulSet") "data.spec={}",
-     "data stops=set stops=db"},
+     "ClaimNotReady"},
     {"the Deployments time out", "read.deployments=timeout", "retries"},
     {"the Deployments are denied", "read.deployments=denied", "NotAllowed"},
     {"snapshots are not installed", "read.volumesnapshotclasses=missing", "data stops=db"},
@@ -206,6 +211,9 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
     {"no pod uses the PVC", OF_PVC, "data UntestedStorage OneVolume"},
     {"a pod uses the PVC", OF_PVC POD("p") "p.status.phase=Running",
      "data UntestedStorage Online OneVolume"},
+    {"that pod is on a second page",
+     OF_PVC POD("p") "p.status.phase=Running secondPage={'pods':1,'persistentvolumeclaims':1}",
+     "data UntestedStorage Online OneVolume"},
     {"its annotation specifies no VM",
      OF_PVC POD("p") "p.status.phase=Running p@kubevirt.io/domain=''",
      "data UntestedStorage Online OneVolume"},
@@ -232,6 +240,80 @@ static const struct scene_case the_status_reflects_pods_instances_and_group_clas
 };
 
 SCENE_TEST(the_status_reflects_pods_instances_and_group_classes, SOURCE, describe_consistency);
+
+static void list_outcomes(struct scene *s)
+{
+    const json_t *item;
+    size_t i;
+
+    begin_snapshot(s);
+    json_array_foreach (json_object_get(s->out.status, "excludedVolumes"), i, item)
+        scene_add(s, true, "%s%s", dc_json_str(item, "reason"),
+                  json_object_get(item, "claim") ? "+manifest" : "");
+    scene_add(s,
+              dc_json_find(json_object_get(s->out.status, "sourceIndications"), "indication",
+                           "PartialSnapshot"),
+              "partial");
+}
+
+// clang-format off
+#define OF_SET \
+    "s.spec.source={'kind':'StatefulSet','name':'set'} " WORKLOAD("set", "StatefulSet") \
+    "set.spec.replicas=1 set.spec.volumeClaimTemplates=[{'metadata':{'name':'v'}}] "
+#define PENDING   "logs.spec={} logs.status=null "
+#define EXCLUDED  "logs#" DC_LABEL_EXCLUDE "='true' "
+#define OWNED_BY(kind) \
+    "logs.metadata.ownerReferences=[{'kind':'" kind "','name':'job','controller':true}] "
+#define EPHEMERAL "logs.metadata.name=job-v pv2.spec.claimRef.name=job-v " OWNED_BY("Pod")
+#define EARLIER \
+    "t.kind=WorkloadSnapshot t.spec.source={'kind':'PersistentVolumeClaim','selector':{}} "
+#define CAPTURED_LOGS EARLIER "t.status={'phase':'Succeeded','volumes':[{'claimName':'logs'}]} "
+#define STORED_LOGS \
+    EARLIER "t.spec.schedule=x e.kind=VolumeExport e.spec.source.name=t " \
+    "e.status.snapshots=[{},{'lastCopyOf':['x','logs']}] "
+// clang-format on
+
+static const struct scene_case no_pvc_prevents_the_snapshot_of_another[] = {
+    {"both are bound", "", "data logs"},
+    {"one is Pending", PENDING, "data ClaimNeverBound+manifest"},
+    {"it waits for a static PV", PENDING "logs.spec.storageClassName=''",
+     "data ClaimNeverBound"},
+    {"a DataVolume creates it", PENDING OWNED_BY("DataVolume"), "data ClaimNeverBound"},
+    {"an earlier snapshot has it", PENDING CAPTURED_LOGS, "data ClaimNotReady partial"},
+    {"that snapshot has failed", PENDING CAPTURED_LOGS "t.status.phase=Failed",
+     "data ClaimNeverBound+manifest"},
+    {"that snapshot has another selector",
+     PENDING CAPTURED_LOGS "t.spec.source.selector.matchLabels.a=b",
+     "data ClaimNeverBound+manifest"},
+    {"only a backup has it", PENDING STORED_LOGS, "data ClaimNotReady partial"},
+    {"one is Terminating", "logs" DELETING USES_LOGS("p"), "data ClaimNotReady partial"},
+    {"nothing uses it", "logs" DELETING, "data ClaimDeleted"},
+    {"a replica was never created", OF_SET, "data workload.spec.replicas=1 ClaimNeverCreated"},
+    {"one has no CSI driver", "pv2.spec.csi=null", "data NoCSIDriver partial"},
+    {"its driver has several classes",
+     "pv2.spec.csi.driver=e c1={'kind':'VolumeSnapshotClass','driver':'e'} "
+     "c2={'kind':'VolumeSnapshotClass','driver':'e'}",
+     "data SeveralSnapshotClasses partial"},
+    {"it cannot be copied either",
+     "s.spec.copy={} pv2.spec.csi=null own.kind=StorageClass own.provisioner=d "
+     "data.spec.storageClassName=own db.kind=null",
+     "data CopyFailed partial"},
+    {"one has the label", EXCLUDED, "data ExcludedByLabel"},
+    {"a workload uses it",
+     EXCLUDED OF_SET "set.spec.volumeClaimTemplates=null "
+                     "set.spec.template.spec.volumes=[{'dataVolume':{'name':'data'}},"
+                     "{'dataVolume':{'name':'logs'}}]",
+     "data workload.spec.replicas=1 ExcludedByLabel"},
+    {"it is specified by name",
+     EXCLUDED "s.spec.source={'kind':'PersistentVolumeClaim','name':'logs'}", "logs"},
+    {"one is ephemeral", EPHEMERAL, "data EphemeralVolume"},
+    {"its pod is the source",
+     EPHEMERAL "s.spec.source={'kind':'Pod','name':'job'} job.kind=Pod job.apiVersion=v1 "
+               "job.spec.volumes=[{'name':'v','ephemeral':{}}]",
+     "job-v"},
+};
+
+SCENE_TEST(no_pvc_prevents_the_snapshot_of_another, SOURCE DUPLICATE_PV, list_outcomes);
 
 #define TRAIT(name) "own@" DC_PREFIX name " "
 #define OF_SCHEDULE                                                        \

@@ -71,6 +71,25 @@ static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
     return p;
 }
 
+TEST(an_empty_namespace_skips_its_runs_but_no_request)
+{
+    struct dc_ws_member taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("0 * * * *", "f1", taken);
+
+    o.is_empty = true;
+    o.now_s = NOON + HOUR;
+    const struct dc_ws_schedule_plan p = make_plan(&o);
+
+    assert_int_equal(p.action, DC_WS_SCHEDULE_SKIP);
+    assert_int_equal(p.due_s, NOON + HOUR);
+    assert_true(p.condition.is);
+    assert_non_null(strstr(p.condition.message, "runs are skipped"));
+    o.schedule.empty_until_s = p.due_s;
+    assert_int_equal(make_plan(&o).overdue_s, OVERDUE + HOUR);
+    o.requested = true;
+    assert_int_equal(make_plan(&o).action, DC_WS_SCHEDULE_TAKE);
+}
+
 TEST(a_schedule_takes_due_snapshots_and_deletes_old_ones)
 {
     static const struct {

@@ -66,6 +66,13 @@ static const char *name_of(const json_t *object)
     return dc_json_text_or_empty(object, "metadata.name");
 }
 
+/* Whether the manifest is a PVC that gets its data from the backup. */
+static bool is_claim_with_data(const struct creation *c, const json_t *document)
+{
+    return backups_is_claim(document) &&
+           !dc_json_find(c->objects->unbound_claims, "metadata.name", name_of(document));
+}
+
 /*
  * Look up the object's kind. Only namespaced kinds are accepted, because anyone who can write
  * to the bucket controls the manifests.
@@ -263,6 +270,10 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
         (void)json_array_append(c->missing, document);
         return 0;
     }
+    if (kind == DC_KUBE_PVC && !is_claim_with_data(c, document)) {
+        report_object(c, document, "exists");
+        return 0;
+    }
     const enum backups_existing is = backups_compare(document, existing);
     if (is == BACKUPS_SAME && kind == DC_KUBE_PVC) {
         check_recovered_claim(c, existing);
@@ -342,7 +353,7 @@ static int check_cluster(struct creation *c, struct dc_err *err)
     if (c->conflicts > 0)
         return report_conflicts(c, err);
     json_array_foreach (classes ? c->missing : NULL, i, object)
-        if (backups_is_claim(object) && backups_check_class(object, classes, err) != 0)
+        if (is_claim_with_data(c, object) && backups_check_class(object, classes, err) != 0)
             return -1;
     return 0;
 }
@@ -448,7 +459,7 @@ static int tie_claims_to_workload(struct creation *c, struct dc_err *err)
     if (read_workload(c, err) != 0)
         return -1;
     json_array_foreach (c->workload ? c->objects->documents : NULL, i, claim)
-        if (backups_is_claim(claim) && tie_claim_to_workload(c, name_of(claim), err) != 0)
+        if (is_claim_with_data(c, claim) && tie_claim_to_workload(c, name_of(claim), err) != 0)
             return dc_wrap(err,
                            "PVC %s could not be assigned to its workload; run the same command "
                            "to continue",
@@ -527,7 +538,7 @@ static int poll_pvcs(struct progress *p, const char **ret_open, bool *ret_busy,
     size_t i;
 
     json_array_foreach (c->objects->documents, i, claim) {
-        if (!backups_is_claim(claim) || p->all[i].populated ||
+        if (!is_claim_with_data(c, claim) || p->all[i].populated ||
             dc_json_strings_contain(c->objects->lost_volumes, name_of(claim)))
             continue;
         if (poll_pvc(c, name_of(claim), &p->all[i], &moved, err) != 0)
@@ -679,6 +690,9 @@ static void print_result(struct creation *c)
                             ? ", except for its damaged volumes"
                             : "");
     }
+    if (json_array_size(c->objects->missing_volumes) > 0)
+        copy_print_line(stdout, "The backup is partial, so these PVCs are not recovered: %s",
+                        backups_join_names(c->objects->missing_volumes, names, sizeof names));
     if (c->settings->cluster.no_wait)
         copy_print_line(stdout,
                         "%s is being recovered. To follow it, run: kubectl decant status -w %s",
@@ -737,13 +751,14 @@ enum copy_exit backups_create(const struct backups_settings *s,
     }
     enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_code_for_error(err);
     if (s->output == CLI_OUTPUT_JSON &&
-        !copy_print_json(
-            json_pack("{ss ss ss? sO sO sO so* sO* so}", "result", copy_exit_name(code),
-                      "backup", objects->backup, "namespace", c.ns, "items", items,
-                      "lost_volumes", objects->lost_volumes, "recovered_earlier", earlier,
-                      "losses", dc_losses_to_json(objects->losses), "pod_problems",
-                      json_array_size(c.pods.problems) > 0 ? c.pods.problems : NULL, "error",
-                      copy_error_json(err, code))) &&
+        !copy_print_json(json_pack(
+            "{ss ss ss? sO sO sO so* sO* sO* so}", "result", copy_exit_name(code), "backup",
+            objects->backup, "namespace", c.ns, "items", items, "lost_volumes",
+            objects->lost_volumes, "recovered_earlier", earlier, "losses",
+            dc_losses_to_json(objects->losses), "pod_problems",
+            json_array_size(c.pods.problems) > 0 ? c.pods.problems : NULL, "missing_volumes",
+            json_array_size(objects->missing_volumes) > 0 ? objects->missing_volumes : NULL,
+            "error", copy_error_json(err, code))) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;
     backups_pod_checks_done(&c.pods);

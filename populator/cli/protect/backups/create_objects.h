@@ -21,7 +21,10 @@ struct backups_objects {
     json_t *credential_objects;
     const char *key; /* Name of the backup's encryption key, or "" if it is not encrypted. */
     unsigned losses; /* What degrades the backup; see chain/losses.h. */
-    json_t *lost_volumes; /* Names of the PVCs whose data cannot be salvaged. */
+    json_t *lost_volumes;    /* Names of the PVCs whose data cannot be salvaged. */
+    json_t *missing_volumes; /* Names of the PVCs that a partial backup lacks. Borrowed. */
+    json_t
+        *unbound_claims; /* The PVCs among `documents` that had no volume, and get no data. */
 };
 
 /*

@@ -39,10 +39,10 @@ struct recover {
 /* --- Choosing the backup --- */
 
 /*
- * Fail because the backup is damaged or partial, and suggest the last complete one. An older or
- * partial backup is recovered only if the user asks for it by name.
+ * Fail because the backup is damaged, or lacks volumes, and suggest the last complete one. The
+ * user has to choose between them by name.
  */
-static int refuse_backup(struct recover *r, struct dc_err *err)
+static int refuse_backup(struct recover *r, const json_t *lacking, struct dc_err *err)
 {
     const struct dc_backup *b = r->backup, *earlier;
     char names[200];
@@ -62,7 +62,7 @@ static int refuse_backup(struct recover *r, struct dc_err *err)
     return backups_fail(
         &r->store, WRONG, err,
         "the latest backup, %s, lacks %s; specify the backup to recover after the URL%s%s",
-        b->name, backups_join_names(b->missing, names, sizeof names), hint, good ? good : "");
+        b->name, backups_join_names(lacking, names, sizeof names), hint, good ? good : "");
 }
 
 /* Print the comments at the top of the manifests, which list what the backup omits. */
@@ -120,7 +120,36 @@ static int reverify_damaged_backup(struct recover *r, struct dc_err *err)
     if (err->kind != DC_CORRUPT)
         return err->kind == DC_OK ? 0 : -1;
     dc_err_clear(err);
-    return refuse_backup(r, err);
+    return refuse_backup(r, NULL, err);
+}
+
+/*
+ * Fail if an earlier backup has a volume that this one lacks. That includes an unbound PVC,
+ * because a new cluster does not know the backups of a lost one.
+ */
+static int check_lacking_volumes(struct recover *r, struct dc_err *err)
+{
+    dc_autojson json_t *lacking = json_copy(r->backup->missing);
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (r->objects.unbound_claims, i, item)
+        (void)json_array_append(lacking, dc_json_at(item, "metadata.name"));
+    json_array_foreach (lacking, i, item)
+        if (dc_catalogue_has_earlier_copy(&r->store.catalogue, r->backup,
+                                          json_string_value(item)))
+            return refuse_backup(r, lacking, err);
+    return 0;
+}
+
+/* A pod cannot start without its PVC, even if that had no volume yet. */
+static void add_unbound_pvcs(struct backups_objects *objects)
+{
+    json_t *claim;
+    size_t i;
+
+    json_array_foreach (objects->unbound_claims, i, claim)
+        (void)json_array_insert(objects->documents, i, claim);
 }
 
 static int choose_backup(struct recover *r, struct dc_err *err)
@@ -139,11 +168,13 @@ static int choose_backup(struct recover *r, struct dc_err *err)
     if (!is_named && check_single_history(r, err) != 0)
         return -1;
 
-    if (!r->store.settings->salvage &&
-        (b->state == DC_BACKUP_DAMAGED || (!is_named && b->state == DC_BACKUP_PARTIAL)))
-        return refuse_backup(r, err);
-    if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0)
+    if (!r->store.settings->salvage && b->state == DC_BACKUP_DAMAGED)
+        return refuse_backup(r, NULL, err);
+    if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0 ||
+        dc_recovery_read_unbound_pvcs(r->manifests.text, &r->objects.unbound_claims, err) != 0)
         return dc_wrap(err, "%s", b->name);
+    if (!r->store.settings->salvage && !is_named && check_lacking_volumes(r, err) != 0)
+        return -1;
     if (!r->store.settings->salvage && b->drill.damage[0] &&
         reverify_damaged_backup(r, err) != 0)
         return -1;
@@ -158,7 +189,10 @@ static int choose_backup(struct recover *r, struct dc_err *err)
                                           .credential_objects = json_array(),
                                           .lost_volumes = json_array(),
                                           .key = b->key,
+                                          .missing_volumes = b->missing,
+                                          .unbound_claims = r->objects.unbound_claims,
                                           .losses = b->losses};
+    add_unbound_pvcs(&r->objects);
     return 0;
 }
 
@@ -408,6 +442,7 @@ static int open_backup(const struct backups_settings *s, struct recover *r, stru
     denial = *err;
     dc_err_clear(err);
     backups_manifests_done(&r->manifests);
+    json_decref(r->objects.unbound_claims);
     backups_close(&r->store);
     *r = (struct recover){0};
     if (backups_open(s, "recover", &r->store, err) == 0)
@@ -439,6 +474,7 @@ enum copy_exit backups_recover(const struct backups_settings *s)
     }
     backups_manifests_done(&r.manifests);
     json_decref(r.objects.lost_volumes);
+    json_decref(r.objects.unbound_claims);
     json_decref(r.objects.credential_objects);
     return backups_end(&r.store, &err);
 }

@@ -389,6 +389,10 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
     d->status = before ? json_deep_copy(before)
                        : json_pack("{so}", "enabledTime", dc_time_to_json(now_s));
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
+    d->cron.empty_until_s =
+        dc_time_s(dc_view_get(d->view, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(d->export),
+                              dc_json_str(d->export, "spec.source.name")),
+                  "status.emptyUntil");
     if (get_running_drill(d)) {
         follow_backup(d, out);
     } else if (find_due_time(d) <= now_s) {

@@ -26,11 +26,14 @@
 #include "runtime/names.h"
 #include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
+#include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 #include "workloads/vm_spec.h"
 
 /* Enough for one name of maximum length, or dozens of typical ones. */
 #define MISSING_SIZE 1024
+/* How many volumes the header lists as not captured. */
+#define UNCAPTURED_MAX 20
 
 /* --- Which PVCs a workload uses --- */
 
@@ -179,7 +182,7 @@ void dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *
 
         for (size_t i = 0; i < DC_LEN(dropped); i++)
             is_kept = is_kept && strncmp(key, dropped[i], strlen(dropped[i])) != 0;
-        if (is_kept)
+        if (is_kept || strcmp(key, DC_LABEL_EXCLUDE) == 0)
             (void)json_object_set(to, key, value);
     }
     if (json_object_size(to) == 0)
@@ -237,20 +240,52 @@ static void annotate_original_values(json_t *object, json_t *original)
                           DC_ANNOTATION_ORIGINAL, json_string(text));
 }
 
-/* A snapshot with spec.copy is exact, because it copies the volumes of lossy storage. */
-static json_t *describe_original(const json_t *snapshot, const json_t *claim)
+/*
+ * Returns "VOLUME: WHY" for the volumes that are excluded or have no data, or NULL. Ephemeral
+ * volumes come last, so that they do not displace the others from a long list.
+ */
+static json_t *list_uncaptured_volumes(const json_t *snapshot)
 {
+    dc_autojson json_t *lines = json_array();
+    const json_t *item;
+    size_t i, first_ephemeral = 0;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, item)
+        if (dc_get_recorded_outcome(item) != DC_PVC_MISSING)
+            (void)json_array_insert_new(
+                lines,
+                dc_json_text_is(item, "reason", DC_PVC_EPHEMERAL) ? json_array_size(lines)
+                                                                  : first_ephemeral++,
+                json_sprintf("%s: %s", dc_json_text_or_empty(item, "name"),
+                             dc_json_text_or_empty(item, "message")));
+    const size_t n = json_array_size(lines);
+
+    for (i = n; i > UNCAPTURED_MAX; i--)
+        (void)json_array_remove(lines, i - 1);
+    if (n > UNCAPTURED_MAX)
+        (void)json_array_append_new(lines,
+                                    json_sprintf("%zu more volumes", n - UNCAPTURED_MAX));
+    return n > 0 ? dc_steal(lines) : NULL;
+}
+
+/* A snapshot with spec.copy is exact, because it copies the volumes of lossy storage. */
+static json_t *describe_original(const json_t *snapshot, const json_t *volume)
+{
+    const json_t *claim = json_object_get(volume, "claim");
+    /* The header of the manifests is built from the first PVC. */
+    const bool is_first = volume == json_array_get(dc_json_at(snapshot, "status.volumes"), 0);
     char indications[DC_INDICATIONS_TEXT];
 
     (void)dc_list_indications(json_object_get(snapshot, "status"), NULL, indications);
-    return json_pack("{sO* sO* sO* ss* ss* sO* so*}", "storageClassName",
+    return json_pack("{sO* sO* sO* ss* ss* sO* so* so*}", "storageClassName",
                      dc_json_at(claim, "spec.storageClassName"), "storage",
                      dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
                      dc_json_at(claim, "spec.dataSourceRef"), "lineage",
                      dc_json_annotation(claim, DC_ANNOTATION_LINEAGE), "indications",
                      indications[0] ? indications : NULL, "acceptedLosses",
                      dc_json_at(snapshot, "spec.acceptedLosses"), "exact",
-                     dc_json_at(snapshot, "status.copy") ? json_true() : NULL);
+                     dc_json_at(snapshot, "status.copy") ? json_true() : NULL, "uncaptured",
+                     is_first ? list_uncaptured_volumes(snapshot) : NULL);
 }
 
 /*
@@ -297,13 +332,39 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
     annotate_placement(claim, workload);
     annotate_missing_volumes(annotations, snapshot);
     grow_to_restore_size(claim, volume);
-    annotate_original_values(claim, describe_original(snapshot, recorded));
+    annotate_original_values(claim, describe_original(snapshot, volume));
     if (!annotate_lineage(claim, snapshot))
         return NULL;
     annotate_owning_vm(claim, recorded, snapshot);
     dc_ex_copy_portable_metadata(metadata, "annotations",
                                  dc_json_at(recorded, "metadata.annotations"));
     return dc_steal(claim);
+}
+
+/* Builds the PVC manifest for an entry of status.excludedVolumes that has a `claim`. */
+static json_t *define_unbound_pvc(const json_t *excluded)
+{
+    const json_t *recorded = json_object_get(excluded, "claim");
+    json_t *metadata = json_pack("{ss}", "name", dc_json_text_or_empty(excluded, "name"));
+    json_t *spec = json_deep_copy(json_object_get(recorded, "spec"));
+
+    dc_ex_copy_portable_metadata(metadata, "labels", dc_json_at(recorded, "metadata.labels"));
+    dc_ex_copy_portable_metadata(metadata, "annotations",
+                                 dc_json_at(recorded, "metadata.annotations"));
+    (void)json_object_del(spec, "storageClassName"); /* May be absent. */
+    json_t *claim = dc_assemble_object(DC_KUBE_PVC, metadata, spec);
+
+    annotate_original_values(claim, json_pack("{sO* sb}", "storageClassName",
+                                              dc_json_at(recorded, "spec.storageClassName"),
+                                              "unbound", true));
+    return claim;
+}
+
+static bool is_unbound_pvc(const json_t *definition)
+{
+    dc_autojson json_t *original = dc_recovery_original(definition);
+
+    return dc_json_bool(original, "unbound");
 }
 
 /* --- Workloads --- */
@@ -468,6 +529,10 @@ json_t *dc_ex_build_workload_manifests(const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item)
         if (json_array_append_new(all, define_volume(snapshot, item, workload)) != 0)
             return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, item)
+        if (json_object_get(item, "claim") &&
+            json_array_append_new(all, define_unbound_pvc(item)) != 0)
+            return NULL;
     json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
         if (!add_revision(all, workload, snapshot, item))
             return NULL;
@@ -523,6 +588,24 @@ static json_t *make_import(const json_t *export, const json_t *volume)
     return dc_assemble_object(DC_KUBE_IMPORT, json_pack("{ss}", "name", name), spec);
 }
 
+static void add_absent_volumes(struct dc_buf *text, const json_t *missing,
+                               const json_t *uncaptured)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (missing, i, item)
+        (void)dc_buf_addf(text, "%s%s%s", i == 0 ? DC_MANIFESTS_PARTIAL : ", ",
+                          json_string_value(item),
+                          i + 1 == json_array_size(missing) ? "\n" : "");
+    json_array_foreach (uncaptured, i, item) {
+        const char *line = json_string_value(item);
+
+        (void)dc_buf_addf(text, DC_MANIFESTS_UNCAPTURED "%.*s\n", (int)strcspn(line, "\r\n"),
+                          line);
+    }
+}
+
 /*
  * Writes warnings as YAML comments, since the backup may be all that its reader has. The caller
  * checks for buffer overflow.
@@ -530,20 +613,14 @@ static json_t *make_import(const json_t *export, const json_t *volume)
 static void add_warnings(struct dc_buf *text, const json_t *export)
 {
     const json_t *all = dc_json_at(export, "status.definitions");
-    const char *missing =
-        dc_json_annotation(json_array_get(all, 0), DC_ANNOTATION_NOT_EXPORTED);
     const char *by_name = dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"),
                                              DC_ANNOTATION_NOT_EXPORTED);
     dc_autojson json_t *original = dc_recovery_original(json_array_get(all, 0));
     const json_t *content;
     size_t i;
 
-    if (missing)
-        (void)dc_buf_addf(text, "%s%.*s\n",
-                          dc_json_at(export, "status.push.missingVolumes")
-                              ? DC_MANIFESTS_PARTIAL
-                              : "# This backup lacks these volumes, which are not PVCs: ",
-                          (int)strcspn(missing, "\r\n"), missing);
+    add_absent_volumes(text, dc_json_at(export, "status.push.missingVolumes"),
+                       json_object_get(original, "uncaptured"));
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
         (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
@@ -608,6 +685,8 @@ static json_t *collect_objects(const json_t *export)
         if (json_array_append_new(all, make_import(export, item)) != 0)
             return NULL;
     json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
+        if (is_unbound_pvc(item))
+            continue;
         json_t *object = json_deep_copy(item);
         const json_t *volume =
             dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));
@@ -618,6 +697,22 @@ static json_t *collect_objects(const json_t *export)
         grow_to_fit_files(object, volume);
     }
     return dc_steal(all);
+}
+
+/* YAML ends a comment at some Unicode line breaks too, so the JSON is ASCII. */
+static bool add_unbound_pvcs(struct dc_buf *documents, const json_t *export)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
+        dc_autofree char *text =
+            is_unbound_pvc(item) ? json_dumps(item, JSON_COMPACT | JSON_ENSURE_ASCII) : NULL;
+
+        if (text && !dc_buf_addf(documents, DC_MANIFESTS_UNBOUND "%s\n", text))
+            return false;
+    }
+    return true;
 }
 
 /* Returns false if the documents exceed the buffer's limit. */
@@ -652,7 +747,8 @@ char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objec
     add_losses(&text, export);
     documents.max =
         DC_EX_MANIFESTS_MAX - DC_MIN(text.len + DC_EX_CHECKSUM_LINE_SIZE, DC_EX_MANIFESTS_MAX);
-    if (text.failed || !add_documents(&documents, objects, all)) {
+    if (text.failed || !add_unbound_pvcs(&documents, export) ||
+        !add_documents(&documents, objects, all)) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
                       "the manifests of this workload exceed 960 KiB; take several "
                       "WorkloadSnapshots with fewer volumes");

@@ -42,9 +42,12 @@ bool dc_ws_are_copies_stored(struct dc_view *v, const json_t *snapshot);
 
 /* --- copy_requests.c --- */
 
-/* Sets a refusal if a copy in the initial `status` has no suitable StorageClass. */
-void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const json_t *status,
-                              struct dc_ws_refusal *refusal);
+/*
+ * Returns a new object that maps each PVC whose copy in the initial `status` has no suitable
+ * StorageClass to the cause.
+ */
+json_t *dc_ws_find_uncopyable_pvcs(struct dc_view *v, const json_t *snapshot,
+                                   const json_t *status);
 void dc_ws_create_clone(const json_t *snapshot, const json_t *volume, struct dc_outcome *out);
 void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *volume,
                        struct dc_outcome *out);

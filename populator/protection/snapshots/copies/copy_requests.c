@@ -27,9 +27,10 @@ static const char *find_class_problem(struct dc_view *v, const json_t *snapshot,
     return NULL;
 }
 
-void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const json_t *status,
-                              struct dc_ws_refusal *refusal)
+json_t *dc_ws_find_uncopyable_pvcs(struct dc_view *v, const json_t *snapshot,
+                                   const json_t *status)
 {
+    json_t *problems = json_object();
     const json_t *volume;
     size_t i;
 
@@ -37,14 +38,11 @@ void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const j
         const char *problem =
             dc_ws_is_copied(volume) ? find_class_problem(v, snapshot, volume) : NULL;
 
-        if (!problem)
-            continue;
-        refusal->reason = "CopyFailed";
-        (void)snprintf(refusal->message, sizeof refusal->message,
-                       "PVC %s cannot be copied: %s. Choose a StorageClass for the copy with "
-                       "--storage-class (spec.copy.storageClassName)",
-                       dc_json_text_or_empty(volume, "claimName"), problem);
+        if (problem)
+            (void)dc_json_put(problems, dc_json_text_or_empty(volume, "claimName"),
+                              json_string(problem));
     }
+    return problems;
 }
 
 /* The labels keep the copy out of other snapshots and of Velero's backups. */

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/uncaptured_pvcs.h - records the volumes that a snapshot does not contain. See
+ * schedules/pvc_outcome.h for what becomes of each PVC.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+
+/* Adds an item to status.excludedVolumes and returns it, borrowed. */
+json_t *dc_ws_add_excluded_volume(json_t *status, const char *name, const char *reason,
+                                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+/* Sets the PartialSnapshot indication if the status lacks data that its workload has. */
+void dc_ws_indicate_partial(json_t *status);
+
+/*
+ * Returns a new array of the names of the PVCs whose data is in a snapshot or backup with the
+ * same spec.source as this snapshot or schedule.
+ */
+json_t *dc_ws_list_earlier_pvcs(struct dc_view *v, const json_t *snapshot);
+
+/*
+ * Lets a snapshot in progress continue without a PVC that was deleted before it was captured.
+ * Returns true if it has set a new status. `incomplete_group` is the VolumeGroupSnapshot if it
+ * has turned out to lack a member, or NULL.
+ */
+bool dc_ws_drop_vanished_pvc(struct dc_view *v, const json_t *snapshot,
+                             const json_t *incomplete_group, struct dc_outcome *out);
