@@ -47,7 +47,11 @@ static void terminating_pvc(void)
     create_set("");
     sim_delete(get_claim(0));
     start(WHOLE);
-    expect_failure("PVC data-db-0", "");
+    /* A snapshot captures the other replicas, and leaves this one running. */
+    if (dc_json_at(world.object, "spec.source"))
+        expect_success("12");
+    else
+        expect_failure("PVC data-db-0", "");
     assert_string_equal(sim_content(get_claim(0)), world.replicas[0].last_write);
 }
 

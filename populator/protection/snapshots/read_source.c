@@ -189,7 +189,7 @@ static void store_responses(const struct dc_view *v, struct dc_ws_source_reads *
     reads->workload = json_deep_copy(workload);
 }
 
-/* Keeps the PVCs and pods in the responses, and requests the pages that follow. */
+/* Keeps any pages of PVCs and pods in the responses, and requests the pages that follow. */
 static void follow_pages(const struct dc_view *v, const json_t *snapshot,
                          struct dc_ws_source_reads *reads, struct dc_ws_refusal *refusal,
                          struct dc_outcome *out)
@@ -426,8 +426,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
         out->incomplete |=
             !revert_temporary_stop(v, snapshot, reads.stop_records, reads.workload);
     }
-    if (is_listing)
-        follow_pages(v, snapshot, &reads, refusal, out);
+    follow_pages(v, snapshot, &reads, refusal, out);
     if (refusal->reason)
         return true;
     if (out->n_requests > 0) {

@@ -42,6 +42,7 @@ static void read_source(struct dc_view *v, const json_t *snapshot, void *state,
 
     if (!dc_ws_continue_reading(v, snapshot, state, refusal, out))
         dc_ws_read_source(v, snapshot, state, out);
+    assert_true(!refusal->reason || out->n_requests == 0);
 }
 
 static void free_responses(void *context, void *state)
@@ -153,6 +154,23 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
 };
 
 SCENE_TEST(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot);
+
+static void continue_out_of_order(struct scene *s)
+{
+    struct dc_ws_source_reads reads = {.has_first_round = dc_json_bool(s->objects, "kept")};
+    struct dc_ws_refusal refusal = {0};
+
+    s->view->step = reads.has_first_round ? DC_WS_CHANGING_VOLUMES : DC_WS_READING_PAGES;
+    scene_add(s, !dc_ws_continue_reading(s->view, scene_get(s, "s"), &reads, &refusal, &s->out),
+              "again");
+}
+
+static const struct scene_case reading_starts_again_unless_the_rounds_fit_together[] = {
+    {"the first round was not kept", "", "again"},
+    {"the responses belong to other requests", "kept=true", "again"},
+};
+
+SCENE_TEST(reading_starts_again_unless_the_rounds_fit_together, SOURCE, continue_out_of_order);
 
 static void list_second_round(struct scene *s)
 {
