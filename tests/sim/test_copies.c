@@ -11,13 +11,13 @@
 #include "restores/restores.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/stop_names.h"
+#include "sim/copies_user.h"
 #include "sim/exports_fixture.h"
 #include "sim/stops.h"
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/run_state.h"
 
-#define NS       "app"
 #define COPY     "copy: {consistency: Stop, timeoutSeconds: 1200}"
 #define SET      "source: {kind: StatefulSet, name: db}, " COPY
 #define ALL_PVCS "source: {kind: PersistentVolumeClaim, selector: {}}, " COPY
@@ -118,36 +118,6 @@ static const json_t *get_part(const json_t *snapshot, size_t i)
     return dc_json_str(volume, "copyName")
                ? get_claim(dc_json_str(volume, "copyName"))
                : sim_get(DC_KUBE_SNAPSHOT, NS, dc_json_str(volume, "volumeSnapshotName"));
-}
-
-static const json_t *make_pod(const char *claim)
-{
-    return sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: " NS
-                    ", name: job}, spec: {containers: [{name: c, image: none}], volumes: "
-                    "[{name: v, persistentVolumeClaim: {claimName: %s}}]}}",
-                    claim);
-}
-
-/* The administrator bypasses admission policies, so this acts as another user. */
-static bool is_admitted(struct sim_request request)
-{
-    if (!sim_get(SIM_ROLE, NS, "user"))
-        sim_create("{kind: Role, metadata: {namespace: " NS
-                   ", name: user}, rules: [{apiGroups: ['', apps, protection.decant.dev], "
-                   "resources: [pods, statefulsets, workloadsnapshots, "
-                   "persistentvolumeclaims], verbs: [get, create, patch]}]}\n---\n"
-                   "{kind: RoleBinding, metadata: {namespace: " NS
-                   ", name: user}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, "
-                   "name: user}, subjects: [{kind: User, name: user}]}");
-    request.user = "user";
-    request.ns = NS;
-    return sim_send(&request).status < 300;
-}
-
-static bool may_create(const json_t *object)
-{
-    return is_admitted((struct sim_request){
-        .verb = DC_KUBE_CREATE, .kind = sim_kind(object), .body = object, .dry_run = true});
 }
 
 /* --- Invariants --- */
@@ -606,6 +576,23 @@ static void stop_all_users_of_the_pvcs(void)
     sim_await(dc_json_int(sim_latest(web), "status.readyReplicas") == 2);
 }
 
+static void leave_readers_running(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *reader = sim_create_json(make_reader("logs-db-0"));
+    json_t *another = sim_keep(json_deep_copy(make_reader("data-db-0")));
+
+    (void)dc_json_put(json_object_get(another, "metadata"), "name", json_string("another"));
+    sim_await(dc_json_text_is(sim_latest(reader), "status.phase", "Running"));
+    const json_t *snapshot = create_snapshot("backup", sim_random(2) ? SET : ALL_PVCS);
+
+    sim_await(dc_ws_get_copy_phase(sim_latest(snapshot)) >= DC_WS_COPY_COPYING);
+    assert_true(may_create(another));
+    expect_end(snapshot, "Ready");
+    assert_string_equal(sim_content(get_part(snapshot, 1)), "first");
+    assert_true(sim_latest(reader) && !dc_json_is_deleting(sim_latest(reader)));
+}
+
 static void stop_the_pod_that_is_the_source(void)
 {
     prepare(LOCAL_PATH);
@@ -811,6 +798,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(back_up_after_a_restore_gets_no_volume, .max_runs = 1),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
+    SCENARIO(leave_readers_running, .max_runs = 3),
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
     SCENARIO(sync_from_git_after_a_restore_fails, .max_runs = 1),

@@ -140,6 +140,12 @@ SCENE_TEST(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot);
 
 static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
     {"both kinds use the PVC", WORKLOAD("set", "StatefulSet"), "data stops=set stops=db"},
+    {"one of them only reads",
+     WORKLOAD(
+         "set",
+         "StatefulSet") "set.spec.template.spec.volumes.0.persistentVolumeClaim.readOnly=true "
+                        "data.spec.accessModes=['ReadWriteMany']",
+     "data stops=db"},
     {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
     {"the PVC has no PV to read", WORKLOAD("set", "StatefulSet") "data.spec={}",
      "ClaimNotReady"},
@@ -311,6 +317,12 @@ static const struct scene_case no_pvc_prevents_the_snapshot_of_another[] = {
      EPHEMERAL "s.spec.source={'kind':'Pod','name':'job'} job.kind=Pod job.apiVersion=v1 "
                "job.spec.volumes=[{'name':'v','ephemeral':{}}]",
      "job-v"},
+    {"that pod is stopped",
+     EPHEMERAL STOP
+     "s.spec.copy.consistency=Stop s.spec.source={'kind':'Pod','name':'job'} job.kind=Pod "
+     "job.apiVersion=v1 job.spec." USES_DATA
+     "job.spec.volumes.1.name=v job.spec.volumes.1.ephemeral={}",
+     "data stops=db EphemeralVolume"},
 };
 
 SCENE_TEST(no_pvc_prevents_the_snapshot_of_another, SOURCE DUPLICATE_PV, list_outcomes);
