@@ -11,8 +11,10 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "observe/clone_grants.h"
+#include "observe/growth.h"
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/clone_origin.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/worker_pod/worker_pod.h"
 
@@ -23,6 +25,8 @@
  * reports a new version every time would cause endless requests.
  */
 #define REQUESTS_MAX 3u
+/* The most cached volumes for one version of a DataSource, whose teams share a limit. */
+#define VARIANTS_MAX 8u
 
 void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 {
@@ -40,21 +44,6 @@ void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 }
 
 /* --- The cached volume --- */
-
-/*
- * Whether the Clone may read its source. Every PVC needs this permission, even if the data is
- * cached.
- */
-static bool may_clone(struct dc_view *view, const json_t *clone)
-{
-    const struct dc_clone_access wish = {
-        dc_namespace(clone), dc_name(clone), dc_json_str(clone, "spec.source.namespace"),
-        dc_json_text_or_empty(clone, "spec.source.name"),
-        dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot")};
-
-    return !wish.origin_ns || strcmp(wish.origin_ns, wish.ns) == 0 ||
-           dc_find_clone_permission(view, &wish, NULL);
-}
 
 static bool lacks_platform(const json_t *source)
 {
@@ -103,7 +92,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     char *version = s->cache.key.version;
 
     if (s->observed.cache.of_clone)
-        return s->source && may_clone(view, s->source) &&
+        return s->source && dc_may_clone(view, s->source) &&
                dc_cache_hash_clone_source(view, s->source, version);
     const char *architecture = find_architecture(view, s->source);
     if (!architecture) {
@@ -120,6 +109,23 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
                                  architecture, version);
 }
 
+/*
+ * Returns false if the PVC's quota does not allow the cached volume's size. As an ordinary
+ * Clone, it then reports that without making the cache unusable for other namespaces.
+ */
+static bool choose_cached_bytes(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_cache *c = &s->observed.cache;
+    const uint64_t request = s->observed.claim.request_bytes;
+
+    s->cache.bytes =
+        c->is_cache_pvc ? request : dc_cache_choose_bytes(view, s->source, s->claim, request);
+    if (s->cache.bytes <= request)
+        return true;
+    c->enlarged_bytes = s->cache.bytes;
+    return s->cache.bytes <= dc_observe_max_bytes(view, s);
+}
+
 static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_observation *s)
 {
     const json_t *class =
@@ -134,7 +140,8 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
                                     "or encryption key for each namespace";
         return false;
     }
-    return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
+    return find_version(view, e, s) && choose_cached_bytes(view, s) &&
+           dc_cache_hash_source(s->source, shared, key->source) &&
            dc_cache_hash_pvc_settings(s->claim, class, &s->observer->copied, key->shape);
 }
 
@@ -168,7 +175,7 @@ static const json_t *find_cached(struct dc_view *view, const struct dc_observati
         if (!matches_cache_key(view, claim, DC_CACHE_VOLUME, &s->cache.key) ||
             dc_cache_parent_of(claim))
             continue;
-        if (dc_cache_requested_bytes(claim) == u->request_bytes)
+        if (dc_cache_requested_bytes(claim) == s->cache.bytes)
             return claim;
         if (u->block && !s->observed.cache.of_clone && !smaller &&
             dc_cache_requested_bytes(claim) < u->request_bytes && !dc_json_is_deleting(claim) &&
@@ -176,6 +183,17 @@ static const json_t *find_cached(struct dc_view *view, const struct dc_observati
             smaller = claim;
     }
     return smaller;
+}
+
+static bool has_too_many_variants(struct dc_view *view, const struct dc_observation *s)
+{
+    const json_t *claims = dc_cache_list_pvcs(view, s->cache.key.source), *claim;
+    unsigned n = 0;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        n += has_same_source_version(claim, &s->cache.key) && !dc_cache_parent_of(claim);
+    return dc_json_at(s->source, "spec.target") && n >= VARIANTS_MAX;
 }
 
 static void wait_until_timeout(const struct dc_view *view, int64_t since_ms,
@@ -246,6 +264,7 @@ static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observ
 
     if (!s->cache.claim || dc_json_is_deleting(s->cache.claim) ||
         dc_cache_is_shared(s->source, s->observer->shared_caches) ||
+        dc_json_at(s->source, "spec.target") ||
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
     wait_until_timeout(view, dc_time_ms(s->claim, "metadata.creationTimestamp"),
@@ -304,7 +323,8 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
         if (matches_cache_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
             is_usable_in_namespace(claim, s) &&
             !json_is_false(json_object_get(s->observer->unused_spares, dc_uid(claim))) &&
-            dc_cache_requested_bytes(claim) == s->observed.claim.request_bytes)
+            dc_cache_requested_bytes(claim) ==
+                DC_MAX(s->cache.bytes, s->observed.claim.request_bytes))
             (void)json_array_append(volumes,
                                     (json_t *)(uintptr_t)find_spare_volume(view, claim));
     return dc_view_hold(view, volumes);
@@ -377,7 +397,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
     if (!has_node_affinity(volume))
         return;
     const bool may_copy = local.state == DC_CACHED_READY && !restores_in_any_zone(view, s) &&
-                          dc_cache_requested_bytes(first) == s->observed.claim.request_bytes &&
+                          dc_cache_requested_bytes(first) == s->cache.bytes &&
                           can_copy_cached_volume(view, s, volume);
     if (may_copy || json_array_size(s->cache.spares) > 0)
         s->cache.node = choose_node(view, e, s);
@@ -400,13 +420,13 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
 /* --- The PVC's data source --- */
 
 /*
- * Builds the spec of a Clone of the cached volume. A smaller volume must be copied, because
- * only a copy zeroes the remaining space.
+ * Builds the spec of a Clone of the cached volume. A smaller volume of an Import must be
+ * copied, because only a copy zeroes the remaining space.
  */
 static const json_t *describe_clone(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *cached = s->cache.claim;
-    bool smaller = dc_cache_requested_bytes(cached) < s->observed.claim.request_bytes;
+    bool smaller = dc_cache_requested_bytes(cached) < s->cache.bytes;
     bool allocates = dc_json_bool(s->source, "spec.preallocation") &&
                      !dc_json_text_is(s->source, "spec.contentType", "archive");
 
@@ -453,7 +473,7 @@ static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_
     struct dc_obs_cache *c = &s->observed.cache;
 
     if (!c->of_clone || c->is_cache_pvc ||
-        dc_json_text_is(s->source, "spec.source.kind", "VolumeSnapshot"))
+        dc_get_clone_origin(json_object_get(s->source, "spec"), "").kind == DC_KUBE_SNAPSHOT)
         return;
     if (e->cache.asked_ms == 0)
         e->cache.asked_ms = view->now_ms;
@@ -463,6 +483,14 @@ static void await_pod_watch(struct dc_view *view, struct dc_entry *e, struct dc_
     wait_until_timeout(view, view->wall_ms - (int64_t)(view->now_ms - e->cache.asked_ms),
                        "a pod may have written to the source while pods could not be watched",
                        c);
+}
+
+static void reject_bypassed_cache(const struct dc_entry *e, struct dc_obs_cache *c)
+{
+    if (!e->cache.is_bypassed)
+        return;
+    c->state = DC_CACHED_UNUSABLE;
+    c->problem = "cloning it has failed for this PVC";
 }
 
 static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
@@ -484,12 +512,17 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
                                      : find_cached(view, s);
     observe_cached_volume_state(view, s->cache.claim, c);
     c->may_ask = e->cache.requests < REQUESTS_MAX;
+    if (!s->cache.claim && !c->is_cache_pvc && has_too_many_variants(view, s)) {
+        c->state = DC_CACHED_UNUSABLE;
+        c->problem = "this version is already cached for too many other kinds of PVC";
+    }
     reject_class_over_quota(view, s);
     if (!c->is_cache_pvc)
         reject_cache_of_old_namespace(view, s);
     if (!c->of_clone)
         check_freshness(view, e, s);
     await_pod_watch(view, e, s);
+    reject_bypassed_cache(e, c);
     if (c->state != DC_CACHED_READY)
         return;
     s->cache.first = s->cache.claim;
@@ -536,14 +569,16 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
         c->admitted = dc_json_annotation(s->claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL;
         c->given_up = dc_json_annotation_or_empty(s->claim, DC_ANNOTATION_CACHE_MESSAGE);
     }
-    if (cached && !takes_spare)
+    if (cached && !takes_spare) {
         observe_cache_in_use(view, s, cached);
-    else if (!s->temporary_pvc && !s->observed.claim.volume_name[0])
+        reject_bypassed_cache(e, c);
+    } else if (!s->temporary_pvc && !s->observed.claim.volume_name[0]) {
         observe_matching_cache(view, e, s);
+    }
     if (!c->is_cache_pvc && s->cache.claim)
         track_cached_volume(e, s->cache.claim);
     /* Like any Clone, the PVC gets no data once its permission has been revoked. */
-    if (cached && c->of_clone && s->source && !may_clone(view, s->source)) {
+    if (cached && c->of_clone && s->source && !dc_may_clone(view, s->source)) {
         c->spare_is_available = false;
         c->gone = true;
     }
