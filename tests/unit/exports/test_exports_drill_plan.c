@@ -111,7 +111,10 @@ static void advance(struct scene *s)
                             .export = scene_get(s, "e"),
                             .memory = &m,
                             .list = dc_json_at(facts, "list"),
-                            .child = dc_json_at(facts, "child")};
+                            .child = dc_json_at(facts, "child"),
+                            .demand = dc_json_bool(facts, "lacks_quota")   ? DC_EX_LACKS_QUOTA
+                                      : dc_json_bool(facts, "takes_quota") ? DC_EX_TAKES_QUOTA
+                                                                           : DC_EX_NO_DEMAND};
 
     COPY_TEXT(m.backup, "memory.backup");
     COPY_TEXT(m.obstacle, "memory.obstacle");
@@ -321,6 +324,10 @@ TEST(a_drill_waits_for_backups_and_leftovers)
          "False/DrillWaiting backup=b id=7 older=0 volume=0 DrillWaiting"},
         {"it yields to a stalled copy", CHILD("CopyStalled"),
          "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
+        {"it yields to a backup that waits for quota", "lacks_quota=true",
+         "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
+        {"it leaves the quota to a backup that is taking it", "volume=absent takes_quota=true",
+         "False/Restoring backup=b id=7 older=0 volume=0"},
         {"it yields to a failed copy", "volume=hindered " CHILD("CopyFailed"),
          "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
         {"waiting keeps an earlier success", "volume=hindered " PROVEN WAS_WAITING,

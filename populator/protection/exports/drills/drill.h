@@ -10,6 +10,7 @@
 #pragma once
 #include "exports/drills/drill_volume.h"
 #include "exports/transfer/bucket_calls.h"
+#include "exports/transfer/copy_quota.h"
 #include "runtime/schedule/schedule.h"
 
 /* In-memory state for the backup that is being tested. */
@@ -37,6 +38,7 @@ struct dc_ex_drill {
     const char *marker;  /* The name of the schedule's owner marker in the bucket. */
     json_t *list;        /* The new status.snapshots, where results are recorded. */
     const json_t *child; /* The VolumeExport that is storing a backup, or NULL. */
+    enum dc_ex_quota_demand demand;
 
     json_t *status; /* The new status.drill, or NULL if drills are disabled. */
     int64_t restored_s, due_s;

@@ -209,7 +209,8 @@ static bool has_waiting_backup(const struct dc_ex_drill *d, const char *reason)
 
 static bool is_backup_stuck(const struct dc_ex_drill *d)
 {
-    return has_waiting_backup(d, "CopyFailed") || has_waiting_backup(d, "CopyStalled");
+    return d->demand == DC_EX_LACKS_QUOTA || has_waiting_backup(d, "CopyFailed") ||
+           has_waiting_backup(d, "CopyStalled");
 }
 
 /*
@@ -221,7 +222,8 @@ static bool should_yield_to_backup(const struct dc_ex_drill *d)
 {
     if (d->volume.state == DC_EX_DRILL_FILLING || d->volume.progress_s > 0)
         return is_backup_stuck(d);
-    return is_backup_stuck(d) || has_waiting_backup(d, "Copying");
+    return is_backup_stuck(d) || d->demand == DC_EX_TAKES_QUOTA ||
+           has_waiting_backup(d, "Copying");
 }
 
 /* Returns what is blocking the drill, or "". */
