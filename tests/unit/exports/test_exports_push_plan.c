@@ -229,8 +229,6 @@ TEST(a_temporary_pvc_takes_quota_only_when_it_can_be_uploaded)
     "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'export-e'} " \
     "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_ANNOTATION_POPULATED_FROM "=n/x "
 
-#define UNBOUND "c.status=null c.spec.volumeName=null "
-
 static void observe_copy(struct scene *s)
 {
     static const struct dc_agent_settings settings;
@@ -260,9 +258,6 @@ TEST(only_a_pvc_that_the_export_populated_is_its_own)
         {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", ""},
         {"an unbound PVC", "c.status=null", ""},
         {"a deleted PVC", "c" DELETING, ""},
-        {"it has no PV yet", UNBOUND, "has_own_copy"},
-        {"that PVC is being deleted", UNBOUND "c" DELETING, ""},
-        {"that PVC has another source", UNBOUND "c.spec.dataSourceRef.name=other", ""},
     };
 
     scene_check(COPY, rows, DC_LEN(rows), observe_copy);

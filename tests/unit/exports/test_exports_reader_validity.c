@@ -9,6 +9,7 @@
 
 #define READ_ONLY "pvc.spec.accessModes=['ReadOnlyMany'] "
 #define CLONE     "device-pvc.kind=PersistentVolumeClaim "
+#define NO_PV     "pvc.status=null pvc.spec.volumeName=null "
 #define ON_LOST_NODE                                                        \
     "lost.kind=PersistentVolume "                                           \
     "lost.spec.claimRef={'uid':'device-pvc','namespace':'decant-volumes'} " \
@@ -35,6 +36,9 @@ TEST(only_a_populated_copy_is_ours)
         {"a deleted PVC", "pvc" DELETING, ""},
         {"an unbound PVC", "pvc.status.phase=Pending", "exists"},
         {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", "exists"},
+        {"it has no PV yet", NO_PV READ_ONLY, "exists has_own_copy"},
+        {"that PVC is being deleted", NO_PV "pvc" DELETING, ""},
+        {"that PVC has another source", NO_PV "pvc.spec.dataSourceRef.name=other", "exists"},
         {"an export of a PVC", "e.spec.source.kind=PersistentVolumeClaim", "exists bound"},
         {"another kind of source", "pvc.spec.dataSourceRef.kind=Import", "exists bound"},
         {"another source", "pvc.spec.dataSourceRef.name=other", "exists bound"},
@@ -56,7 +60,7 @@ TEST(only_a_populated_copy_is_ours)
     scene_check(
         "e.kind=VolumeExport e.spec.source.kind=VolumeSnapshot "
         "pvc.kind=PersistentVolumeClaim pvc.status.phase=Bound pvc#" DC_LABEL_TEMPORARY "=yes "
-        "pvc.metadata.ownerReferences=[{'uid':'e','controller':true}] "
+        "pvc.spec.volumeName=pv pvc.metadata.ownerReferences=[{'uid':'e','controller':true}] "
         "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'id'} "
         "pv.kind=PersistentVolume pv.spec.claimRef.uid=pvc pv@" DC_ANNOTATION_POPULATED_FROM
         "=n/id",

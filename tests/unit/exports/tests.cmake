@@ -22,3 +22,4 @@ target_link_options(test_exports_drill_plan PRIVATE
 decant_scene_test(exports_contents decant_exports)
 decant_scene_test(exports_retention_wait decant_exports)
 decant_scene_test(exports_failing_volumes decant_exports)
+decant_scene_test(exports_backup_readers decant_exports)

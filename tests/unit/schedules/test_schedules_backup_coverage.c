@@ -97,6 +97,8 @@ static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
      OF_PVC "e" DELETING "once.status.push.completionTime" AT(30), "Unscheduled by:e new@30"},
     {"only a single export of the workload", OF_WORKLOAD "e.kind=null",
      "Unscheduled by:once once@40"},
+    {"that export has skipped the volume",
+     OF_WORKLOAD "e.kind=null once.status.push.volumes.1.error=x", "Unprotected"},
     {"its snapshot is older than the PVC", OF_WORKLOAD TAKEN AT(09),
      "Unprotected has_earlier_backups"},
     {"its snapshot is as old as the PVC", OF_WORKLOAD TAKEN AT(10),
