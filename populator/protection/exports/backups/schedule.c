@@ -580,6 +580,15 @@ static void apply_action(struct dc_view *v, const json_t *export, const json_t *
     }
 }
 
+static void report_stored_backups(struct dc_view *v, const json_t *export, const json_t *child,
+                                  struct scheduled_export_state *s, struct dc_outcome *out)
+{
+    dc_ex_set_bucket_conditions(v, export, &s->sync, out);
+    dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
+    dc_ex_report_application(export, child, out);
+    dc_ex_report_exceptions(v, export, child, &s->destination_test, out);
+}
+
 static void follow_schedule(struct dc_view *v, const json_t *export,
                             struct scheduled_export_state *s, struct dc_outcome *out)
 {
@@ -649,10 +658,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
     out->is_failing = dc_json_has_condition(schedule, "Stalled");
     dc_ex_report_child_wait(&s->waits, child, out);
     dc_ex_drill_report(&drill, out);
-    dc_ex_set_bucket_conditions(v, export, &s->sync, out);
-    dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
-    dc_ex_report_application(export, child, out);
-    dc_ex_report_exceptions(v, export, child, &s->destination_test, out);
+    report_stored_backups(v, export, child, s, out);
     if (o.child == DC_EX_CHILD_DONE || dc_ex_is_bucket_status_stored(export, out->status))
         dc_ex_sync_drop_answer(&s->sync);
     if (waits || dc_ex_test_destination(v, export, &s->destination_test, &s->bucket, out))

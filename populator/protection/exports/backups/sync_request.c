@@ -130,10 +130,9 @@ static void add_known_backups(const json_t *list, const json_t *holds,
 static const json_t *list_backups_in_use(const struct dc_ex_syncing *s)
 {
     json_t *names = s->copied ? json_deep_copy(s->copied) : json_array();
-    json_t *tested = dc_json_at(s->drill, "running.backup");
 
-    if (tested)
-        (void)json_array_append(names, tested);
+    /* This appends nothing unless a drill is running. */
+    (void)json_array_append(names, dc_json_at(s->drill, "running.backup"));
     return dc_view_hold(s->view, names);
 }
 

@@ -32,8 +32,9 @@ void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_v
     o->confirmation = m->confirmation;
     o->stored_s = dc_time_s(dc_ex_transfer(export, index), "completionTime");
     o->is_skipped = dc_ex_is_skipped(dc_ex_transfer(export, index));
-    if (o->stored_s == 0 && !o->is_skipped && o->served == DC_EX_STOPPED && !o->outdated &&
-        !o->awaits_pods)
+    if (o->is_skipped)
+        return;
+    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated && !o->awaits_pods)
         o->stored_s = m->transfer.done_s;
 }
 
