@@ -331,6 +331,12 @@ int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_chan
 
 /* --- Temporary PVCs --- */
 
+bool dc_may_have_quota(struct dc_view *v, const char *ns)
+{
+    return json_array_size(dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, ns)) > 0 ||
+           !is_cache_synced(v, DC_KUBE_RESOURCEQUOTA);
+}
+
 /* Returns what all PVCs in the namespace use of the limit. */
 static uint64_t get_total_usage(struct dc_view *v, const struct dc_temporary_usage *usage,
                                 const struct limit *l)

@@ -49,6 +49,9 @@ enum dc_quota_room {
     DC_QUOTA_EXCEEDED, /* It does not fit even then. */
 };
 
+/* Whether the namespace has a ResourceQuota, or that is not known yet. */
+bool dc_may_have_quota(struct dc_view *v, const char *ns);
+
 struct dc_temporary_usage {
     const char *ns;
     const json_t *claims; /* The temporary PVCs in the namespace. */

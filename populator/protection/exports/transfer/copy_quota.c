@@ -33,6 +33,10 @@ static enum dc_quota_room find_room(const struct dc_ex_export *x,
 void dc_ex_observe_quota(struct dc_ex_export *x, struct dc_ex_pushing *p)
 {
     const char *ns = dc_namespace(x->object);
+
+    /* Otherwise each backup would be reconciled for the PVCs of all the others. */
+    if (!dc_may_have_quota(x->view, ns))
+        return;
     dc_autojson json_t *claims = list_short_lived_claims(x->view, ns), *totals = json_object();
     const struct dc_temporary_usage usage = {ns, claims, totals};
     const json_t *claim;
@@ -59,7 +63,7 @@ enum dc_ex_quota_demand dc_ex_find_quota_demand(struct dc_view *v, const char *n
 {
     static const struct dc_index by_reason = {DC_KUBE_VOLUMEEXPORT, index_backup_by_reason};
 
-    if (json_array_size(dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, ns)) == 0)
+    if (!dc_may_have_quota(v, ns))
         return DC_EX_NO_DEMAND;
     if (dc_view_count(v, &by_reason, ns, DC_EX_WAITING_FOR_QUOTA) > 0)
         return DC_EX_LACKS_QUOTA;
