@@ -51,7 +51,7 @@ struct packed_reply {
 static int serve_call(struct dc_volume_relay *s, const struct packed_call *got,
                       struct packed_reply *ret)
 {
-    if (got->operation > DC_VOLUME_RECORD || got->operation == DC_VOLUME_READ_FILE ||
+    if (got->operation > DC_VOLUME_READ_LIVE || got->operation == DC_VOLUME_READ_FILE ||
         got->cap > sizeof ret->data)
         return dc_fail(&s->failure, DC_INTERNAL, 0,
                        "the process that reads the volume sent an invalid message");

@@ -159,6 +159,7 @@ static int open_remote(struct dc_volume_channel *channel, struct dc_export_disk 
                                 .remote = remote,
                                 .tree = info.is_tree ? dc_remote_disk_get_tree(remote) : NULL,
                                 .size = info.size,
+                                .live_entries = info.live_entries,
                                 .content = info.content};
     return 0;
 }

@@ -20,6 +20,7 @@ struct dc_export_disk {
     struct dc_remote_disk *remote; /* NULL unless the volume is read through a channel. */
     struct dc_tree_reader *tree;   /* NULL unless the source is a directory tree. */
     uint64_t size;
+    uint64_t live_entries; /* As in struct dc_volume_info. */
     bool regular;          /* The source is a regular file, so it has holes and an mtime. */
     struct timespec mtime; /* The file's mtime when it was opened. */
     struct dc_volume_content content;

@@ -18,18 +18,49 @@
 /* Each block adds about 80 bytes to every index, which is 1 % of this size. */
 #define SMALL_BLOCK (8 * DC_KIB)
 
+#define SMALL_BLOCK_MAX (BLOCK_PIECES_MAX * DC_PACKING_PIECE / 2)
+
+static struct dc_tree_cut_rule make_rule(uint64_t small)
+{
+    return (struct dc_tree_cut_rule){DC_MAX(2 * small, (uint64_t)DC_PACKING_PIECE), small};
+}
+
+enum dc_tree_cut dc_tree_cut_rule_apply(const struct dc_tree_cut_rule *rule,
+                                        const struct dc_tar_member *m)
+{
+    const uint64_t size = m->end - m->start;
+
+    if (size >= rule->block / 2)
+        return DC_TREE_CUT_AROUND_CONTENT;
+    return m->path_hash % rule->small < size ? DC_TREE_CUT_BEFORE : DC_TREE_CUT_NONE;
+}
+
+/* Besides its full blocks, a large file ends up to three: before, in and after its entry. */
+struct dc_tree_cut_rule dc_tree_cut_rule_estimate(uint64_t size, uint64_t entries,
+                                                  size_t max_blocks)
+{
+    for (uint64_t small = SMALL_BLOCK;; small *= 2) {
+        const struct dc_tree_cut_rule rule = make_rule(small);
+        const uint64_t large_files = DC_MIN(entries, 2 * size / rule.block);
+        const uint64_t blocks =
+            size / rule.block + DC_MIN(entries, size / small) + 2 * large_files;
+
+        if (blocks <= max_blocks || small == SMALL_BLOCK_MAX)
+            return rule;
+    }
+}
+
 struct boundary_list {
     uint64_t *starts;
     size_t n, max;
-    uint64_t block; /* Maximum block size. */
-    uint64_t small; /* Average size of a block of small files. */
-    uint64_t at;    /* Offset of the last boundary. */
+    struct dc_tree_cut_rule rule;
+    uint64_t at; /* Offset of the last boundary. */
 };
 
 /* Adds blocks up to offset `at`. Returns false if there are too many. */
 static bool add_blocks_up_to(struct boundary_list *c, uint64_t at)
 {
-    for (; c->at < at; c->at = DC_MIN(c->at + c->block, at)) {
+    for (; c->at < at; c->at = DC_MIN(c->at + c->rule.block, at)) {
         if (c->n == c->max)
             return false;
         c->starts[c->n++] = c->at;
@@ -39,11 +70,11 @@ static bool add_blocks_up_to(struct boundary_list *c, uint64_t at)
 
 static bool add_member_boundaries(struct boundary_list *c, const struct dc_tar_member *m)
 {
-    const uint64_t size = m->end - m->start;
+    const enum dc_tree_cut cut = dc_tree_cut_rule_apply(&c->rule, m);
 
-    if (size >= c->block / 2)
+    if (cut == DC_TREE_CUT_AROUND_CONTENT)
         return add_blocks_up_to(c, m->content) && add_blocks_up_to(c, m->end);
-    return m->path_hash % c->small >= size || add_blocks_up_to(c, m->start);
+    return cut == DC_TREE_CUT_NONE || add_blocks_up_to(c, m->start);
 }
 
 /* Sets *ret_fits to false if there are too many blocks. */
@@ -72,13 +103,9 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
     *ret = (struct dc_tree_cuts){0};
     if (!starts)
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of the files");
-    for (uint64_t small = SMALL_BLOCK; 2 * small <= BLOCK_PIECES_MAX * DC_PACKING_PIECE;
-         small *= 2) {
-        const uint64_t pieces = DC_MAX(2 * small / DC_PACKING_PIECE, (uint64_t)1);
-        struct boundary_list c = {.starts = starts,
-                                  .max = max_blocks,
-                                  .block = pieces * DC_PACKING_PIECE,
-                                  .small = small};
+    for (uint64_t small = SMALL_BLOCK; small <= SMALL_BLOCK_MAX; small *= 2) {
+        struct boundary_list c = {
+            .starts = starts, .max = max_blocks, .rule = make_rule(small)};
         bool fits;
 
         if (find_block_boundaries(&c, tar, &fits, err) != 0)
@@ -86,7 +113,7 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
         if (!fits)
             continue;
         starts[c.n] = dc_tar_file_size(tar);
-        *ret = (struct dc_tree_cuts){dc_steal(starts), c.n, pieces};
+        *ret = (struct dc_tree_cuts){dc_steal(starts), c.n, c.rule.block / DC_PACKING_PIECE};
         return 0;
     }
     return 0;

@@ -16,6 +16,23 @@
 #include "decant/err.h"
 
 struct dc_tar_file;
+struct dc_tar_member;
+
+struct dc_tree_cut_rule {
+    uint64_t block; /* Maximum block size, a multiple of DC_PACKING_PIECE. */
+    uint64_t small; /* Average size of a block of small files. */
+};
+enum dc_tree_cut { DC_TREE_CUT_NONE, DC_TREE_CUT_BEFORE, DC_TREE_CUT_AROUND_CONTENT };
+
+/* Returns the boundaries that a member gets. */
+enum dc_tree_cut dc_tree_cut_rule_apply(const struct dc_tree_cut_rule *rule,
+                                        const struct dc_tar_member *m);
+/*
+ * Chooses the rule for an archive that cannot be listed in advance: the finest one that gives
+ * about max_blocks at most, whatever the sizes of the files, or else the coarsest.
+ */
+struct dc_tree_cut_rule dc_tree_cut_rule_estimate(uint64_t size, uint64_t entries,
+                                                  size_t max_blocks);
 
 /* Block boundaries in a tar archive. A zeroed struct has none. */
 struct dc_tree_cuts {

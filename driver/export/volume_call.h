@@ -38,11 +38,18 @@ enum dc_volume_operation {
      * number `off` of `total`. See push/table_recorder.h.
      */
     DC_VOLUME_RECORD,
+    /*
+     * Returns the next frames of a live volume, like dc_live_stream_read(). Such a volume
+     * supports no other way of reading.
+     */
+    DC_VOLUME_READ_LIVE,
 };
 
 struct dc_volume_info {
     uint64_t size;
     bool is_tree;
+    /* 0 unless the volume is read while in use. This number and `size` are then estimates. */
+    uint64_t live_entries;
     struct dc_volume_content content;
 };
 

@@ -211,15 +211,24 @@ static int check_fill(const Decant__V1alpha1__StartFillRequest *req, bool local,
 
 /* --- Validating an export request --- */
 
+const Decant__V1alpha1__ChainExport *dc_request_get_chain(
+    const Decant__V1alpha1__StartExportRequest *req)
+{
+    if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN)
+        return req->live_chain;
+    return req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN ? req->chain
+                                                                                    : NULL;
+}
+
 /* Returns the push destination, or NULL if the request has none. */
 static const Decant__V1alpha1__Destination *get_destination(
     const Decant__V1alpha1__StartExportRequest *req)
 {
     if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH)
         return req->push->destination;
-    return req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN
-               ? req->chain->destination
-               : NULL;
+    const Decant__V1alpha1__ChainExport *chain = dc_request_get_chain(req);
+
+    return chain ? chain->destination : NULL;
 }
 
 static int check_serve(const Decant__V1alpha1__ServeExport *serve, struct dc_err *err)
@@ -236,6 +245,10 @@ static int check_serve(const Decant__V1alpha1__ServeExport *serve, struct dc_err
 static int check_exported_volume(const Decant__V1alpha1__StartExportRequest *req, bool local,
                                  struct dc_err *err)
 {
+    if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN &&
+        (!req->remote || req->remote->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "live_chain: expected a reader pod with a Filesystem volume");
     if (!req->remote)
         return check_volume("volume", req->volume, local, err);
     if (req->volume || !req->remote->reader_endpoint[0])
@@ -260,8 +273,7 @@ static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool lo
             err, DC_BAD_INPUT, 0,
             "expected serve, or push or chain with a bucket or registry as destination");
     if (to->kind_case != DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET &&
-        (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN ||
-         req->push->read_back))
+        (dc_request_get_chain(req) || req->push->read_back))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "destination: expected a bucket for a chain, and for read_back");
     return 0;

@@ -49,3 +49,7 @@ void dc_request_free(struct dc_request *r); /* Accepts NULL. */
 
 /* Returns the name of the checksum file, pointing into `req`, or NULL if there is none. */
 const char *dc_request_checksum_file(const Decant__V1alpha1__StartFillRequest *req);
+
+/* Returns the request's `chain` or `live_chain`, or NULL. */
+const Decant__V1alpha1__ChainExport *dc_request_get_chain(
+    const Decant__V1alpha1__StartExportRequest *req);

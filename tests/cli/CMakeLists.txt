@@ -66,7 +66,7 @@ foreach(program transfer faulty_reader)
     target_link_libraries(${program} decant_node)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()
-foreach(script reader-pod reader-pod-faults)
+foreach(script reader-pod reader-pod-faults reader-pod-live)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script}
         $<TARGET_FILE:decant> $<TARGET_FILE:decant-node> $<TARGET_FILE:transfer> $<TARGET_FILE:faulty_reader>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60

@@ -218,6 +218,10 @@ static void start_push(void)
         req.action_case = CONSTANT(START_EXPORT_REQUEST__ACTION_CHAIN);
         req.chain = &chain;
     }
+    if (get_number("live", "0")) {
+        req.action_case = CONSTANT(START_EXPORT_REQUEST__ACTION_LIVE_CHAIN);
+        req.live_chain = &chain;
+    }
     start_export(req);
 }
 

@@ -81,6 +81,7 @@ bool dc_omission_is_loss(const char *omission)
 static bool omits_files(const char *left_out)
 {
     return line_contains(left_out, DC_LEFT_OUT_FILES) ||
+           line_contains(left_out, DC_LEFT_OUT_CHANGING) ||
            (line_contains(left_out, DC_LEFT_OUT_DIRECTORIES) &&
             !line_contains(left_out, DC_LEFT_OUT_DIRECTORIES " (1): lost+found"));
 }

@@ -5,6 +5,7 @@ decant_library(push CONVERSION
         sandboxed_push.c send_parts.c store_prefix.c table_recorder.c table_upload.c write_and_verify.c
         incremental/base_backup.c incremental/block_checksum.c incremental/block_layout.c
         incremental/changed_blocks.c
+        live/frame_reader.c live/live_archive.c live/live_blocks.c
         ownership/object_lock.c ownership/owned_versions.c ownership/owner_marker.c ownership/prefix_ownership.c
         ownership/standalone.c
         registry/registry.c registry/registry_call.c

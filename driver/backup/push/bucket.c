@@ -76,7 +76,8 @@ static int check_unpublished_file(struct dc_bucket_push *p, bool *ret_checked,
 
 static int choose_part_size(struct dc_bucket_push *p, struct dc_err *err)
 {
-    const uint64_t plain = dc_disk_file_max_size(&p->file);
+    /* A live volume may grow, and a file that changes is sent again. */
+    const uint64_t plain = dc_disk_file_max_size(&p->file) * (dc_push_is_live(p) ? 2 : 1);
     /* Encryption adds a header, and a tag to each chunk. */
     const uint64_t added = p->spec->to.key ? plain / 1024 + DC_MIB : 0;
 
@@ -122,13 +123,14 @@ static int use_existing_key(struct dc_bucket_push *p, struct dc_err *err)
 /*
  * Only the data of an interrupted push to a chain is kept, which is newer than any index. Any
  * other object is replaced, since its date may matter to lifecycle rules. So is one that cannot
- * be read.
+ * be read, and that of a live volume, which cannot be read again after a comparison.
  */
 static void find_existing_object(struct dc_bucket_push *p)
 {
     struct dc_err ignored = {0};
 
     if (p->existing == DC_MAY_KEEP_OBJECT && p->blocks && !p->to.upload.id &&
+        !dc_push_is_live(p) &&
         dc_prefix_stat_object(&p->prefix, p->to.name, &p->object, &ignored) == 0 &&
         p->object.size > 0 && p->object.modified_ms >= p->old.index.modified_ms &&
         (!p->spec->to.key || use_existing_key(p, &ignored) == 0))
@@ -261,6 +263,7 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     dc_encrypted_stream_done(&p->sealed);
     dc_age_keys_done(&p->keys);
     dc_changed_blocks_done(&p->changes);
+    dc_live_blocks_done(&p->live);
     dc_table_recorder_done(&p->table);
     dc_chain_index_done(&p->index);
     dc_push_marker_done(&p->marker);

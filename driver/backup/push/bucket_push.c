@@ -19,6 +19,10 @@ void dc_push_report_progress(struct dc_bucket_push *p)
     /* Skipping unchanged blocks is progress even though no part is sent. */
     if (p->changes.file)
         p->result.progress.disk = dc_changed_blocks_progress(&p->changes);
+    if (dc_push_is_live(p))
+        p->result.progress.disk = dc_live_blocks_progress(&p->live);
+    p->result.progress.disk_size =
+        DC_MAX(p->result.progress.disk_size, p->result.progress.disk);
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
@@ -32,7 +36,8 @@ int dc_push_reject_existing_object(struct dc_bucket_push *p, struct dc_err *err)
 
 bool dc_push_has_stream_digest(const struct dc_bucket_push *p)
 {
-    return !p->blocks || (!p->spec->to.key && p->index.n_objects == 1);
+    return !p->blocks ||
+           (!p->spec->to.key && p->index.n_objects == 1 && !p->live.has_unused_blocks);
 }
 
 /*

@@ -13,6 +13,7 @@
 #include "push/encrypted_stream.h"
 #include "push/incremental/base_backup.h"
 #include "push/incremental/changed_blocks.h"
+#include "push/live/live_blocks.h"
 #include "push/ownership/standalone.h"
 #include "push/part_reader.h"
 #include "push/push.h"
@@ -39,6 +40,7 @@ struct dc_bucket_push {
     bool must_start_again; /* The existing object turned out to be different. */
     /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
     struct dc_changed_blocks changes;
+    struct dc_live_blocks live;     /* Replaces `changes` for a volume that is in use. */
     struct dc_table_recorder table; /* Zeroed unless the push is to a chain. */
     /* Encrypts `file` or `changes`. Zeroed without encryption. */
     struct dc_encrypted_stream sealed;
@@ -64,6 +66,11 @@ struct dc_bucket_push {
     struct dc_err new_chain;     /* Why the base backup could not be continued. */
     struct dc_push_result result;
 };
+
+static inline bool dc_push_is_live(const struct dc_bucket_push *p)
+{
+    return p->file.disk.disk.live_entries > 0;
+}
 
 /* --- bucket_push.c --- */
 

@@ -88,6 +88,11 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     if (p->base && dc_base_index_read(&p->prefix, p->base, &p->index, &p->versions,
                                       &p->new_chain, err) != 0)
         return -1;
+    if (dc_push_is_live(p) && p->index.n_blocks > 0 && p->index.block_bytes == 0) {
+        (void)dc_fail(&p->new_chain, DC_UNSUPPORTED, 0,
+                      "a live backup cannot continue an index of version 1 or 2");
+        dc_chain_index_done(&p->index);
+    }
     if (lock_earlier_objects(p, err) != 0)
         return -1;
     (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
@@ -100,8 +105,11 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
         dc_table_recorder_init(&p->table, &p->file.disk.disk, s->disk_kind,
                                s->format == DC_EXPORT_GZIP, s->spill_dir, err) != 0)
         return -1;
-    return dc_changed_blocks_init(&p->changes, &p->file, &p->index, &p->table,
-                                  s->to.key ? &p->keys.identities[0] : NULL, &watch, err);
+    const struct dc_age_identity *id = s->to.key ? &p->keys.identities[0] : NULL;
+    if (dc_push_is_live(p))
+        return dc_live_blocks_init(&p->live, &p->file, &p->index, &p->table, id, s->spill_dir,
+                                   err);
+    return dc_changed_blocks_init(&p->changes, &p->file, &p->index, &p->table, id, &watch, err);
 }
 
 int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err)
@@ -196,6 +204,16 @@ static int remove_leftovers(const struct dc_bucket_push *p, const struct index_r
     return 0;
 }
 
+/* Only the end of a live archive reveals its size, and what it omits. */
+static void report_live_archive(struct dc_bucket_push *p)
+{
+    const struct dc_live_archive *a = &p->live.archive;
+
+    p->live.bytes_done = p->result.progress.disk_size = a->size;
+    p->result.unchanged = p->live.unchanged;
+    memcpy(p->result.content.left_out, a->left_out, sizeof a->left_out);
+}
+
 int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = {0};
@@ -217,6 +235,8 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
+    if (dc_push_is_live(p))
+        report_live_archive(p);
     dc_push_report_progress(p);
     if (!dc_push_has_stream_digest(p))
         memcpy(p->result.digest, w.digest, sizeof w.digest);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archive/spool.h"
 #include "base/num.h"
 #include "base/system/work_pool.h"
 #include "decant/cleanup.h"
@@ -171,13 +172,29 @@ static unsigned count_parts(const struct dc_part_reader *r)
     return n;
 }
 
+static struct dc_part *allocate_part(const struct dc_part_reader *r)
+{
+    const size_t size =
+        sizeof(struct dc_part) + (r->keeps ? r->part_bytes : r->file.metadata_bytes);
+
+    return r->file.spills ? spool_map_buffer(r->file.spill_dir, size) : malloc(size);
+}
+
+static void free_part(const struct dc_part_reader *r, struct dc_part *part)
+{
+    if (r->file.spills)
+        spool_unmap_buffer(part, sizeof *part + r->part_bytes);
+    else
+        free(part);
+}
+
 /* Allocates parts up to the wanted number, making do with fewer if memory runs out. */
 static void add_parts(struct dc_part_reader *r)
 {
     for (struct dc_part **p = r->all; count_parts(r) < r->wanted; p++) {
         if (*p)
             continue;
-        *p = malloc(sizeof **p + (r->keeps ? r->part_bytes : r->file.metadata_bytes));
+        *p = allocate_part(r);
         if (!*p)
             return;
         (*p)->is_buffered = r->keeps;
@@ -247,7 +264,7 @@ void dc_part_reader_put_back(struct dc_part_reader *r, struct dc_part *part)
     for (unsigned i = 0; i < PART_POOL_MAX; i++)
         if (r->all[i] == part)
             r->all[i] = NULL;
-    free(part);
+    free_part(r, part);
     add_parts(r);
 }
 
@@ -268,7 +285,7 @@ void dc_part_reader_free(struct dc_part_reader *r)
     dc_channel_cancel(&r->idle);
     dc_threads_join(&r->thread);
     for (unsigned i = 0; i < PART_POOL_MAX; i++)
-        free(r->all[i]);
+        free_part(r, r->all[i]);
     dc_work_pool_done(&r->hashers);
     for (unsigned i = 0; i < HASH_JOBS; i++)
         dc_digest_free(r->hashes[i].digest);

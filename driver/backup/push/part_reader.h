@@ -56,6 +56,9 @@ struct dc_part_file {
     bool md5; /* Compute MD5s from the first part on. */
     /* Do not hash the whole stream. dc_part_reader_digest() then returns "". */
     bool skips_digest;
+    /* Keep the parts, which must all be buffered, in files. See spool_map_buffer(). */
+    bool spills;
+    const char *spill_dir;
     /*
      * Optional. Called before each part with `metadata_bytes` of storage for re-read metadata,
      * or with NULL if the part is buffered.

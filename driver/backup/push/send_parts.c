@@ -17,6 +17,8 @@
 #include "push/part_size.h"
 
 enum { CONNECTIONS_FIRST = 4 };
+/* The parts of a live volume that are kept in temporary files, if memory cannot hold two. */
+enum { SPILLED_PARTS = 3 };
 /* Memory per connection when parts are re-read instead of buffered. */
 #define LANE_MEMORY DC_MIB
 
@@ -63,21 +65,29 @@ static void start_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
     dc_store_start(&l->call);
 }
 
+static uint64_t count_parts_in_memory(const struct dc_bucket_push *p)
+{
+    const uint64_t given = p->spec->memory_bytes;
+
+    return (given > 0 ? given : DC_PUSH_MEMORY) / p->to.upload.part_bytes;
+}
+
 /*
  * Allocates one more part than there are connections, so that reading overlaps sending. Beyond
  * the initial connection count, parts are buffered only if an explicit memory budget covers
- * them.
+ * them. A live volume cannot be read again, so its parts are always buffered.
  */
 static void resize_part_pool(struct dc_bucket_push *p)
 {
     const uint64_t given = p->spec->memory_bytes, part = p->to.upload.part_bytes;
-    const uint64_t fit = (given > 0 ? given : DC_PUSH_MEMORY) / part,
-                   wanted = p->tuner.connections + 1;
+    const uint64_t fit = count_parts_in_memory(p), wanted = p->tuner.connections + 1;
     const bool keeps =
         p->tuner.connections <= CONNECTIONS_FIRST ? fit >= 2 : given / part >= wanted;
 
     p->n_held = (unsigned)(keeps ? DC_MIN(fit, wanted) : wanted);
-    dc_part_reader_set_parts(p->reader, p->n_held, keeps);
+    if (dc_push_is_live(p))
+        p->n_held = fit < 2 ? SPILLED_PARTS : (unsigned)DC_MIN(fit, wanted);
+    dc_part_reader_set_parts(p->reader, p->n_held, keeps || dc_push_is_live(p));
 }
 
 /*
@@ -226,7 +236,9 @@ static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
                                        .get_progress = dc_disk_file_progress,
                                        .arg = &p->file,
                                        .get_position = dc_disk_file_position};
-    struct dc_part_file file = p->blocks ? dc_changed_blocks_get_stream(&p->changes) : whole;
+    struct dc_part_file file = dc_push_is_live(p) ? dc_live_blocks_get_stream(&p->live)
+                               : p->blocks        ? dc_changed_blocks_get_stream(&p->changes)
+                                                  : whole;
     const size_t part = (size_t)p->to.upload.part_bytes;
     const uint64_t affordable = p->spec->memory_bytes / LANE_MEMORY;
     unsigned most = dc_connection_limit(p->spec->connections);
@@ -246,6 +258,8 @@ static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
             (struct dc_part_reencryptor){.file = &p->sealed, .plain = &p->lanes[i].rereading};
     if (p->spec->to.key)
         file = dc_encrypted_stream_wrap(&p->sealed, &file, part);
+    file.spills = dc_push_is_live(p) && count_parts_in_memory(p) < 2;
+    file.spill_dir = p->spec->spill_dir;
     file.skips_digest = !dc_push_has_stream_digest(p);
     file.md5 = p->existing != DC_COMPARES_OBJECT && !p->to.upload.has_sha256;
     if (dc_part_reader_new(p->spec->loop, &file, part, &p->reader, err) != 0)

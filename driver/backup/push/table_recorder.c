@@ -10,8 +10,6 @@
 #include "archive/entry_path.h"
 #include "export/remote_disk.h"
 
-/* ext4 keeps a shorter target of a symbolic link in the inode. */
-#define INLINE_LINK 60u
 /* The size of a tar header, which every entry has. */
 #define TAR_HEADER 512u
 /* How far beyond a block the records of a remote tree are requested, to save calls. */
@@ -82,46 +80,19 @@ static int add_entry(struct dc_table_recorder *r, const struct dc_table_entry *e
 
 /* --- Local files --- */
 
-/* Turns "." into "", and "./a" into "a". */
-static const char *get_relative_path(const char *path)
-{
-    return path[1] ? path + strlen("./") : "";
-}
-
 static int open_file(struct dc_table_recorder *r, struct dc_err *err)
 {
     const struct dc_listed_file *l = &r->listed;
     struct dc_table_entry *e = &r->file.entry;
 
     r->is_open = true;
-    if (dc_file_record_open(l->dir, l->name, get_relative_path(l->path), r->buffer, &r->file,
-                            err) != 0)
+    if (dc_file_record_open(l->dir, l->name, dc_file_record_get_path(l->path), r->buffer,
+                            &r->file, err) != 0)
         return -1;
     e->archive_bytes = l->member.end - l->member.start;
-    if (l->link) {
-        e->is_hard_link = true;
-        e->link = get_relative_path(l->link);
-        e->access_acl = e->attributes = 0;
-        r->file.at = e->size;
-    }
+    if (l->link)
+        dc_file_record_set_hard_link(&r->file, dc_file_record_get_path(l->link));
     return 0;
-}
-
-/* Estimates the space that the file takes on ext4, whose directory blocks may be half full. */
-static uint64_t estimate_space(const struct dc_table_recorder *r)
-{
-    const struct dc_table_entry *e = &r->file.entry;
-    const uint64_t name = 2 * dc_align_up(8 + strlen(r->listed.name), 4);
-
-    if (e->is_hard_link)
-        return name;
-    const bool has_block = S_ISDIR(e->mode) || strlen(e->link) >= INLINE_LINK;
-    const bool has_attributes = e->access_acl || e->default_acl || e->attributes;
-    /* A restore allocates a preallocated file again. */
-    const uint64_t allocated =
-        DC_MIN((uint64_t)r->file.stat.st_blocks * 512, dc_align_up(e->size, DC_RECORD_BLOCK));
-    return name + DC_MAX(r->file.data, allocated) +
-           (uint64_t)(has_block + has_attributes) * DC_RECORD_BLOCK;
 }
 
 /* The record agrees with the archive only if the file is unchanged after both have read it. */
@@ -130,7 +101,8 @@ static int add_file(struct dc_table_recorder *r, struct dc_err *err)
     if (r->file.fd >= 0 && fstat(r->file.fd, &r->file.stat) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat a file of the volume");
     if (dc_tar_cursor_check_unchanged(r->cursor, &r->file.stat, err) != 0 ||
-        add_entry(r, &r->file.entry, estimate_space(r), err) != 0)
+        add_entry(r, &r->file.entry, dc_file_record_estimate_space(&r->file, r->listed.name),
+                  err) != 0)
         return -1;
     dc_file_record_close(&r->file);
     r->is_open = false;
@@ -212,9 +184,10 @@ static bool is_valid_record(const struct dc_table_recorder *r, const struct dc_t
                                    : dc_table_compare_paths(r->last_path, e->path) < 0);
 }
 
-static int add_records(struct dc_table_recorder *r, size_t len, struct dc_err *err)
+static int add_records(struct dc_table_recorder *r, const char *data, size_t len,
+                       struct dc_err *err)
 {
-    for (const char *at = r->buffer, *end = at + len; at < end;) {
+    for (const char *at = data, *end = at + len; at < end;) {
         struct dc_table_entry e;
         uint64_t space;
 
@@ -227,6 +200,15 @@ static int add_records(struct dc_table_recorder *r, size_t len, struct dc_err *e
         (void)snprintf(r->last_path, sizeof r->last_path, "%s", e.path);
     }
     return 0;
+}
+
+int dc_table_recorder_add_record(struct dc_table_recorder *r, const char *data, size_t len,
+                                 uint64_t end, struct dc_err *err)
+{
+    r->record.size = end;
+    if (add_records(r, data, len, err) != 0)
+        return -1;
+    return r->recorded_end == end ? 0 : dc_fail_invalid_reply("table of files", err);
 }
 
 static int record_remote_files(struct dc_table_recorder *r, uint64_t end,
@@ -243,7 +225,7 @@ static int record_remote_files(struct dc_table_recorder *r, uint64_t end,
         call.off = r->record.entries;
         if (dc_export_check_cancelled(watch, err) != 0 ||
             r->remote->call(r->remote, &call, r->buffer, &reply, err) != 0 ||
-            add_records(r, reply.len, err) != 0)
+            add_records(r, r->buffer, reply.len, err) != 0)
             return -1;
     } while (reply.is_partial);
     r->requested_end = call.limit;

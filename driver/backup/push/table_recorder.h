@@ -52,6 +52,13 @@ int dc_table_recorder_end_block(struct dc_table_recorder *r, uint64_t end,
                                 const struct dc_export_cancel_hook *watch, struct dc_err *err);
 
 /*
+ * Validates and adds the record of a live archive's next entry, which ends at offset `end`. The
+ * caller adds the blocks, and finally sets record.size.
+ */
+int dc_table_recorder_add_record(struct dc_table_recorder *r, const char *data, size_t len,
+                                 uint64_t end, struct dc_err *err);
+
+/*
  * Serves a DC_VOLUME_RECORD call from a local tree: appends the records of the files from
  * number `first` that end before `end`. Sets *ret_is_partial if it stops earlier, because
  * `watch` says so or a reply is full. The next call continues from there, even within a file.

@@ -22,6 +22,9 @@
 #include "decant/cleanup.h"
 #include "sink/content_checksum.h"
 
+/* ext4 keeps a shorter target of a symbolic link in the inode. */
+#define INLINE_LINK 60u
+
 /* --- Attributes --- */
 
 static bool is_acl(const char *name)
@@ -152,6 +155,36 @@ void dc_file_record_close(struct dc_file_record *r)
     dc_close_at(&r->fd);
 }
 
+const char *dc_file_record_get_path(const char *archive_path)
+{
+    return archive_path[1] ? archive_path + strlen("./") : "";
+}
+
+void dc_file_record_set_hard_link(struct dc_file_record *r, const char *target)
+{
+    r->entry.is_hard_link = true;
+    r->entry.link = target;
+    r->entry.access_acl = r->entry.attributes = 0;
+    r->at = r->entry.size;
+}
+
+/* The directory blocks of ext4 may be half full. */
+uint64_t dc_file_record_estimate_space(const struct dc_file_record *r, const char *name)
+{
+    const struct dc_table_entry *e = &r->entry;
+    const uint64_t name_bytes = 2 * dc_align_up(8 + strlen(name), 4);
+
+    if (e->is_hard_link)
+        return name_bytes;
+    const bool has_block = S_ISDIR(e->mode) || strlen(e->link) >= INLINE_LINK;
+    const bool has_attributes = e->access_acl || e->default_acl || e->attributes;
+    /* A restore allocates a preallocated file again. */
+    const uint64_t allocated =
+        DC_MIN((uint64_t)r->stat.st_blocks * 512, dc_align_up(e->size, DC_RECORD_BLOCK));
+    return name_bytes + DC_MAX(r->data, allocated) +
+           (uint64_t)(has_block + has_attributes) * DC_RECORD_BLOCK;
+}
+
 /* --- Contents --- */
 
 /* Moves `at` to the next data, and finds its end. Without SEEK_DATA, all is data. */
@@ -195,4 +228,54 @@ int dc_file_record_read(struct dc_file_record *r, char *buffer, struct dc_err *e
     r->at += len;
     r->data += dc_align_up(len, DC_RECORD_BLOCK);
     return 0;
+}
+
+/* --- Contents that come from an archive --- */
+
+static void add_blocks(struct dc_record_checksum *c, const void *data, size_t len, uint64_t off)
+{
+    struct dc_sum sum = {0};
+
+    dc_sum_add(&sum, off, data, len, DC_RECORD_BLOCK);
+    c->sum += sum.lo;
+}
+
+static void end_partial_block(struct dc_record_checksum *c)
+{
+    if (c->has_block)
+        add_blocks(c, c->block, sizeof c->block, c->block_at);
+    c->has_block = false;
+}
+
+void dc_record_checksum_add(struct dc_record_checksum *c, const void *data, size_t len,
+                            uint64_t off)
+{
+    const char *at = data;
+
+    for (size_t n; len > 0; at += n, off += n, len -= n) {
+        const size_t skew = off % DC_RECORD_BLOCK;
+
+        if (off - skew != c->block_at)
+            end_partial_block(c);
+        if (skew == 0 && len >= DC_RECORD_BLOCK) {
+            n = len - len % DC_RECORD_BLOCK;
+            add_blocks(c, at, n, off);
+            continue;
+        }
+        if (!c->has_block)
+            memset(c->block, 0, sizeof c->block);
+        c->has_block = true;
+        c->block_at = off - skew;
+        n = DC_MIN(len, DC_RECORD_BLOCK - skew);
+        memcpy(c->block + skew, at, n);
+    }
+}
+
+uint64_t dc_record_checksum_finish(struct dc_record_checksum *c)
+{
+    end_partial_block(c);
+    const uint64_t sum = c->sum;
+
+    c->sum = 0;
+    return sum;
 }

@@ -35,6 +35,13 @@ int dc_file_record_open(int dir, const char *name, const char *path, char *buffe
                         struct dc_file_record *ret, struct dc_err *err);
 void dc_file_record_close(struct dc_file_record *r);
 
+/* Turns the archive's path "." into "", and "./a" into "a". */
+const char *dc_file_record_get_path(const char *archive_path);
+/* Makes the record a further name of `target`, which is borrowed. It then has no contents. */
+void dc_file_record_set_hard_link(struct dc_file_record *r, const char *target);
+/* Estimates the space that the file takes on ext4, once its contents are read. */
+uint64_t dc_file_record_estimate_space(const struct dc_file_record *r, const char *name);
+
 /*
  * Adds the next buffer of data to entry.content, skipping holes. Call it until `at` is
  * entry.size. The checksum is the low half of a dc_sum with blocks of DC_RECORD_BLOCK, so holes
@@ -44,3 +51,18 @@ int dc_file_record_read(struct dc_file_record *r, char *buffer, struct dc_err *e
 
 /* Returns what an attribute adds to its checksum. ACLs have the name of their attribute. */
 uint64_t dc_file_record_hash_attribute(const char *name, const void *value, size_t len);
+
+/* Computes entry.content from data that need not be aligned to blocks. Initialise it to zero. */
+struct dc_record_checksum {
+    uint64_t sum;
+    /* The block at `block_at`, of which the data has covered only a part so far. */
+    bool has_block;
+    uint64_t block_at;
+    char block[DC_RECORD_BLOCK];
+};
+
+/* Offsets must ascend. Gaps are holes. */
+void dc_record_checksum_add(struct dc_record_checksum *c, const void *data, size_t len,
+                            uint64_t off);
+/* Returns the checksum, and prepares for another file. */
+uint64_t dc_record_checksum_finish(struct dc_record_checksum *c);

@@ -26,4 +26,7 @@ static inline bool is_hard_linked(const struct stat *st)
  */
 int hard_links_track(struct hard_links *l, const struct stat *st, uint64_t position,
                      uint64_t *ret_first, struct dc_err *err);
+/* Sets *position like hard_links_track() if the inode has been seen, but never records it. */
+int hard_links_find(const struct hard_links *l, const struct stat *st, uint64_t *position,
+                    struct dc_err *err);
 void hard_links_done(struct hard_links *l);

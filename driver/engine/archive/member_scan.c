@@ -29,7 +29,7 @@ struct scan {
  * Hashes the path's components from the file up to the root with FNV-1a, each with a NUL. Its
  * low bits are weak, so the high bits are mixed in.
  */
-static uint64_t hash_path(const char *path)
+uint64_t member_hash_path(const char *path)
 {
     const uint64_t prime = UINT64_C(0x100000001b3);
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
@@ -61,7 +61,7 @@ static int add_member(struct scan *s, const struct walk_entry *file, uint32_t li
         tar_entry_open(&spec, &e, err) != 0 ||
         tar_entry_map_and_write_header(&e, &s->writer, s->fs_traits, err) != 0)
         return -1;
-    const struct member m = {.path_hash = hash_path(file->path),
+    const struct member m = {.path_hash = member_hash_path(file->path),
                              .name = file->name_at & MEMBER_NAME_MASK,
                              .head = (uint16_t)(e.head.len / TAR_ENTRY_BLOCK),
                              .parent = file->depth > 0 ? s->parents[file->depth - 1].member : 0,

@@ -17,3 +17,6 @@
  */
 int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook *watch,
                      struct member_list *list, struct dc_left_out *left, struct dc_err *err);
+
+/* Returns the `path_hash` of a member with this path in the archive. */
+uint64_t member_hash_path(const char *path);

@@ -58,7 +58,8 @@ void dc_left_out_add(struct dc_left_out *l, enum dc_left_kind kind, const char *
 
 void dc_left_out_text(const struct dc_left_out *l, char ret[DC_LEFT_OUT_SIZE])
 {
-    static const char *const kinds[DC_LEFT_KINDS] = {[DC_LEFT_FILE] = DC_LEFT_OUT_FILES,
+    static const char *const kinds[DC_LEFT_KINDS] = {[DC_LEFT_CHANGING] = DC_LEFT_OUT_CHANGING,
+                                                     [DC_LEFT_FILE] = DC_LEFT_OUT_FILES,
                                                      [DC_LEFT_DIRECTORY] =
                                                          DC_LEFT_OUT_DIRECTORIES,
                                                      [DC_LEFT_ATTRIBUTE] = "attributes",
@@ -74,6 +75,18 @@ void dc_left_out_text(const struct dc_left_out *l, char ret[DC_LEFT_OUT_SIZE])
                            len > 0 ? "; " : "", kinds[i], names->count, names->text,
                            names->named < names->count ? ", ..." : "");
     }
+}
+
+void dc_left_out_copy_text(const void *text, size_t len, char ret[DC_LEFT_OUT_SIZE])
+{
+    size_t i = 0;
+
+    for (; i < len && i < DC_LEFT_OUT_SIZE - 1; i++) {
+        const uint8_t c = ((const uint8_t *)text)[i];
+
+        ret[i] = (char)(c >= ' ' && c < 0x7f ? c : '?');
+    }
+    ret[i] = '\0';
 }
 
 bool dc_is_unused_lost_found(int top, const char *name, struct dc_left_out *l)

@@ -5,11 +5,13 @@
  */
 #pragma once
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/volume/volume_content.h"
 
 enum dc_left_kind {
+    DC_LEFT_CHANGING,  /* A file of which a live backup could not read one version. */
     DC_LEFT_FILE,      /* A file next to a disk.img that is exported alone. */
     DC_LEFT_DIRECTORY, /* The contents of a directory. */
     DC_LEFT_ATTRIBUTE,
@@ -21,7 +23,7 @@ enum dc_left_kind {
 struct dc_left_out {
     struct dc_left_names {
         uint64_t count, named;
-        /* Sized so that three kinds fit into DC_LEFT_OUT_SIZE. No export has more. */
+        /* Sized so that three kinds fit into DC_LEFT_OUT_SIZE. A fourth, which is no loss, may be cut short. */
         char text[280];
     } of[DC_LEFT_KINDS];
 };
@@ -36,6 +38,9 @@ void dc_left_out_add(struct dc_left_out *l, enum dc_left_kind kind, const char *
  * ...", or "" if nothing was omitted.
  */
 void dc_left_out_text(const struct dc_left_out *l, char ret[DC_LEFT_OUT_SIZE]);
+
+/* Copies such a summary from a reader pod. It goes into manifests, so only ASCII is kept. */
+void dc_left_out_copy_text(const void *text, size_t len, char ret[DC_LEFT_OUT_SIZE]);
 
 /*
  * Returns whether `name` in a volume's root is an empty lost+found, which is not user data. An

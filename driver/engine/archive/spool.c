@@ -5,11 +5,13 @@
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "archive/safe_paths.h"
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
+#include "decant/cleanup.h"
 
 /* Enough for four million files, so that most volumes can be read while the disk is full. */
 #define FALLBACK_BYTES (160 * DC_MIB)
@@ -126,4 +128,26 @@ const char *spool_load(const struct spool *s, struct spool_window *w, char *buf,
         *w = (struct spool_window){at, len};
     }
     return buf + (at - w->from);
+}
+
+/* --- Large buffers --- */
+
+/* Writing the file first allocates it, so that a full disk cannot raise SIGBUS later. */
+void *spool_map_buffer(const char *spill_dir, size_t len)
+{
+    static const char zeros[16 * DC_KIB];
+    const struct spool s = spool_in_spill_dir(spill_dir);
+    dc_autoclose int fd = create_file(&s);
+
+    for (size_t at = 0; at < len; at += sizeof zeros)
+        if (fd < 0 || dc_file_write_at(fd, zeros, sizeof zeros, at) < sizeof zeros)
+            return NULL;
+    void *buffer = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    return buffer == MAP_FAILED ? NULL : buffer;
+}
+
+void spool_unmap_buffer(void *buffer, size_t len)
+{
+    if (buffer)
+        (void)munmap(buffer, len);
 }

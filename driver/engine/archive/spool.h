@@ -64,3 +64,10 @@ struct spool_window {
  */
 const char *spool_load(const struct spool *s, struct spool_window *w, char *buf, size_t cap,
                        uint64_t at, size_t need, struct dc_err *err);
+
+/*
+ * Returns a buffer in a temporary file, which the kernel can page out, or NULL if there is no
+ * room for it. `spill_dir` is as for spool_in_spill_dir().
+ */
+void *spool_map_buffer(const char *spill_dir, size_t len);
+void spool_unmap_buffer(void *buffer, size_t len); /* NULL is allowed */

@@ -221,7 +221,7 @@ static int visit_next_name(struct walk *w, struct dc_err *err)
     return visit_entry(w, &e, err);
 }
 
-static bool is_caused_by_change(const struct dc_err *err)
+bool tree_walk_is_caused_by_change(const struct dc_err *err)
 {
     return err->kind == DC_CHANGED || err->sys == ENOENT || err->sys == ENOTDIR ||
            err->sys == ELOOP || err->sys == ESTALE;
@@ -238,7 +238,7 @@ static int visit_all(struct walk *w, struct dc_err *err)
             return -1;
         if (visit_next_name(w, err) == 0)
             continue;
-        if (!w->spec->is_in_use || !is_caused_by_change(err))
+        if (!w->spec->is_in_use || !tree_walk_is_caused_by_change(err))
             return -1;
         dc_err_clear(err);
     }

@@ -54,3 +54,6 @@ struct walk_spec {
  * DC_UNSUPPORTED if a path is too long or a directory is too large to sort.
  */
 int tree_walk(const struct walk_spec *spec, struct dc_err *err);
+
+/* Whether an error shows that an entry was changed, replaced or deleted. */
+bool tree_walk_is_caused_by_change(const struct dc_err *err);

@@ -92,24 +92,27 @@ static int compare_offset_to_extent(const void *key, const void *item)
     return off < extent->data_offset ? -1 : off >= extent->data_offset + extent->len;
 }
 
+struct sparse_extent tar_entry_find_data(const struct tar_entry *e, uint64_t off)
+{
+    if (e->map.count == 0)
+        return (struct sparse_extent){off, off, e->data - off};
+    const struct sparse_extent *extent =
+        bsearch(&off, e->map.extents, e->map.count, sizeof *extent, compare_offset_to_extent);
+    const uint64_t skipped = off - extent->data_offset;
+
+    return (struct sparse_extent){extent->file_offset + skipped, off, extent->len - skipped};
+}
+
 /* Reads file data. off counts only data extents, not holes. */
 static int read_data(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                      struct dc_err *err)
 {
-    if (e->map.count == 0)
-        return read_file(e->fd, off, to, len, err);
-    const struct sparse_extent *extent =
-        bsearch(&off, e->map.extents, e->map.count, sizeof *extent, compare_offset_to_extent);
+    for (size_t n; len > 0; to += n, len -= n, off += n) {
+        const struct sparse_extent rest = tar_entry_find_data(e, off);
 
-    for (; len > 0; extent++) {
-        const uint64_t skipped = off - extent->data_offset;
-        const size_t n = (size_t)DC_MIN(len, extent->len - skipped);
-
-        if (read_file(e->fd, extent->file_offset + skipped, to, n, err) != 0)
+        n = (size_t)DC_MIN(len, rest.len);
+        if (read_file(e->fd, rest.file_offset, to, n, err) != 0)
             return -1;
-        to += n;
-        len -= n;
-        off += n;
     }
     return 0;
 }

@@ -48,6 +48,8 @@ int tar_entry_write_header(struct tar_entry *e, struct pax_writer *w, struct dc_
 int tar_entry_map_and_write_header(struct tar_entry *e, struct pax_writer *w,
                                    unsigned fs_traits, struct dc_err *err);
 
+/* Returns the rest of the extent that has byte `off` of the entry's data, which must exist. */
+struct sparse_extent tar_entry_find_data(const struct tar_entry *e, uint64_t off);
 /* Reads len bytes at off. The range must lie within the entry. Thread-safe. */
 int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                    struct dc_err *err);

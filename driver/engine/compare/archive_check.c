@@ -106,8 +106,8 @@ static int skip_missing_entries(struct dc_archive_check *c, const char *path,
         if (dc_table_cursor_advance(cursor, err) != 0)
             return -1;
     }
-    c->is_seeking = c->is_matched = c->expects_contents = c->has_block = false;
-    c->content = 0;
+    c->is_seeking = c->is_matched = c->expects_contents = false;
+    (void)dc_record_checksum_finish(&c->content);
     return 0;
 }
 
@@ -133,49 +133,17 @@ int dc_archive_check_end(struct dc_archive_check *c, struct dc_err *err)
 
 /* --- Contents --- */
 
-static void add_blocks(struct dc_archive_check *c, const void *data, size_t len, uint64_t off)
-{
-    struct dc_sum sum = {0};
-
-    dc_sum_add(&sum, off, data, len, DC_RECORD_BLOCK);
-    c->content += sum.lo;
-}
-
-static void end_partial_block(struct dc_archive_check *c)
-{
-    if (c->has_block)
-        add_blocks(c, c->block, sizeof c->block, c->block_at);
-    c->has_block = false;
-}
-
 void dc_archive_check_add_data(struct dc_archive_check *c, const void *data, size_t len,
                                uint64_t off)
 {
-    const char *at = data;
-
-    for (size_t n; c->expects_contents && len > 0; at += n, off += n, len -= n) {
-        const size_t skew = off % DC_RECORD_BLOCK;
-
-        if (off - skew != c->block_at)
-            end_partial_block(c);
-        if (skew == 0 && len >= DC_RECORD_BLOCK) {
-            n = len - len % DC_RECORD_BLOCK;
-            add_blocks(c, at, n, off);
-            continue;
-        }
-        if (!c->has_block)
-            memset(c->block, 0, sizeof c->block);
-        c->has_block = true;
-        c->block_at = off - skew;
-        n = DC_MIN(len, DC_RECORD_BLOCK - skew);
-        memcpy(c->block + skew, at, n);
-    }
+    if (c->expects_contents)
+        dc_record_checksum_add(&c->content, data, len, off);
 }
 
 void dc_archive_check_end_data(struct dc_archive_check *c)
 {
-    end_partial_block(c);
-    if (c->expects_contents && c->content != c->cursor.entry->content)
+    if (c->expects_contents &&
+        dc_record_checksum_finish(&c->content) != c->cursor.entry->content)
         dc_differences_add(&c->differences, c->cursor.entry->path, DC_ASPECT_CONTENTS);
 }
 

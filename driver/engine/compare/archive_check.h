@@ -23,11 +23,7 @@ struct dc_archive_check {
     bool is_seeking;       /* Entries before the next one are not missing. */
     bool is_matched;       /* The cursor is at the current entry of the archive. */
     bool expects_contents; /* That entry is a regular file whose header has no differences. */
-    uint64_t content;
-    /* The block at `block_at`, of which the data has covered only a part so far. */
-    bool has_block;
-    uint64_t block_at;
-    char block[DC_RECORD_BLOCK];
+    struct dc_record_checksum content;
 };
 
 /*

@@ -438,6 +438,7 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
     m->drill_time = b->drill.tried_s;
     m->restore_time = b->drill.restored_s;
     m->suspect = b->drill.is_suspect;
+    m->has_live_files = dc_losses_parse(b->record.indications) & DC_LOSS_LIVE_FILES;
     m->is_last_verified =
         b->keep_reason && strcmp(b->keep_reason, DC_OUTDATED_LAST_VERIFIED) == 0;
     for (unsigned period = 0; period < DC_PERIODS; period++)

@@ -181,13 +181,22 @@ static int check_format(const char *format, enum dc_export_format parsed, bool i
     return 0;
 }
 
+static Decant__V1alpha1__ContentOperation choose_opening(
+    const Decant__V1alpha1__StartExportRequest *export, const struct dc_push_spec *spec)
+{
+    if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN)
+        return DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN_LIVE;
+    return spec->content == DC_PUSH_IMAGE
+               ? DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN_IMAGE
+               : DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN;
+}
+
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
-    const bool chain =
-        export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
-    const char *asked = chain ? export->chain->format : export->push->format;
-    const char *since = chain ? export->chain->changes_since : "";
+    const Decant__V1alpha1__ChainExport *chain = dc_request_get_chain(export);
+    const char *asked = chain ? chain->format : export->push->format;
+    const char *since = chain ? chain->changes_since : "";
     bool image = dc_source_has_trait(&req->destination, DC_TRAIT_LAYERS), tree;
     const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
     struct dc_push_spec spec = {.loop = p->loop,
@@ -216,7 +225,7 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     if (image || spec.format == DC_EXPORT_QCOW2)
         spec.content = DC_PUSH_IMAGE;
     if (export->remote &&
-        dc_remote_volume_open(p->agent, p->job, export->remote, spec.content == DC_PUSH_IMAGE,
+        dc_remote_volume_open(p->agent, p->job, export->remote, choose_opening(export, &spec),
                               &p->remote, err) != 0)
         return -1;
     if (spec.content == DC_PUSH_IMAGE && !chain && export->push->requires_all_files &&
@@ -225,8 +234,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     if (!chain && export->push->needs_confirmation)
         spec.check = check_after_confirmation;
     if (!image)
-        spec.lock = dc_export_lock_of(
-            (chain ? export->chain->destination : export->push->destination)->bucket);
+        spec.lock =
+            dc_export_lock_of((chain ? chain->destination : export->push->destination)->bucket);
     p->bandwidth.tenant = p->job->tenant;
     spec.connections = dc_bandwidth_join_push(&p->agent->bandwidth, &p->bandwidth);
     const int rc = p->remote ? push_remote_volume(p, spec, &result, err)

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "archive/omitted_items.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
@@ -224,9 +225,10 @@ static int call_tree(struct dc_remote_volume *v, Decant__V1alpha1__ContentOperat
     if (call->path)
         req.content.path =
             (ProtobufCBinaryData){strlen(call->path), (uint8_t *)(uintptr_t)call->path};
-    /* Recording a large file takes long, and the caller must be able to stop meanwhile. */
-    if ((operation == OPERATION(RECORD) ? dc_volume_client_call : dc_volume_client_await)(
-            &v->client, &req.message, &got, err) != 0 ||
+    /* Reading a large file takes long, and the caller must be able to stop meanwhile. */
+    const bool is_slow = operation == OPERATION(RECORD) || operation == OPERATION(READ_LIVE);
+    if ((is_slow ? dc_volume_client_call : dc_volume_client_await)(&v->client, &req.message,
+                                                                   &got, err) != 0 ||
         (call->path && take_file(call, got, &ret->file, err) != 0))
         return -1;
     if (got->data.len > call->cap)
@@ -273,6 +275,8 @@ static int run_call(struct dc_volume_channel *channel, const struct dc_volume_ca
         return call_tree(v, OPERATION(CUT), call, to, ret, err);
     case DC_VOLUME_READ_FILE:
         return call_tree(v, OPERATION(READ_FILE), call, to, ret, err);
+    case DC_VOLUME_READ_LIVE:
+        return call_tree(v, OPERATION(READ_LIVE), call, to, ret, err);
     case DC_VOLUME_RECORD:
         break;
     }
@@ -293,20 +297,6 @@ static bool take_stat(const Decant__V1alpha1__FileStat *from, struct dc_file_sta
     return true;
 }
 
-/* The text goes into manifests, so only printable ASCII is kept. */
-static void take_left_out(const response *r, char ret[DC_LEFT_OUT_SIZE])
-{
-    const size_t len =
-        r->content ? DC_MIN(r->content->left_out.len, (size_t)DC_LEFT_OUT_SIZE - 1) : 0;
-
-    for (size_t i = 0; i < len; i++) {
-        const uint8_t c = r->content->left_out.data[i];
-
-        ret[i] = (char)(c >= ' ' && c < 0x7f ? c : '?');
-    }
-    ret[len] = '\0';
-}
-
 static int take_info(const response *got, bool is_block, struct dc_volume_info *ret,
                      struct dc_err *err)
 {
@@ -318,7 +308,11 @@ static int take_info(const response *got, bool is_block, struct dc_volume_info *
     ret->is_tree = got->content && got->content->tree;
     ret->content.known = true;
     ret->content.has_disk_file = file != NULL;
-    take_left_out(got, ret->content.left_out);
+    if (got->content) {
+        ret->live_entries = got->content->live_entries;
+        dc_left_out_copy_text(got->content->left_out.data, got->content->left_out.len,
+                              ret->content.left_out);
+    }
     /* The volume is exactly one of a device, a disk.img and a tree. */
     if (ret->size == 0 || is_block + ret->content.has_disk_file + ret->is_tree != 1 ||
         (file && (!take_stat(file->file, &ret->content.file) ||
@@ -328,8 +322,9 @@ static int take_info(const response *got, bool is_block, struct dc_volume_info *
 }
 
 int dc_remote_volume_open(struct dc_agent *agent, struct dc_job *job,
-                          const Decant__V1alpha1__RemoteSource *from, bool prefers_image,
-                          struct dc_remote_volume **ret, struct dc_err *err)
+                          const Decant__V1alpha1__RemoteSource *from,
+                          Decant__V1alpha1__ContentOperation how, struct dc_remote_volume **ret,
+                          struct dc_err *err)
 {
     DC_AUTO(dc_remote_volume_close_at) struct dc_remote_volume *v = calloc(1, sizeof *v);
     DC_AUTO(dc_volume_response_free_at) response *got = NULL;
@@ -338,11 +333,14 @@ int dc_remote_volume_open(struct dc_agent *agent, struct dc_job *job,
     if (!v)
         return dc_fail(err, DC_NO_MEMORY, 0, "the volume of a reader pod");
     v->channel.call = run_call;
-    init_request(&req, prefers_image ? OPERATION(OPEN_IMAGE) : OPERATION(OPEN), 0, 0);
+    init_request(&req, how, 0, 0);
     if (dc_volume_client_init(&v->client, agent, job, from, err) != 0 ||
         dc_volume_client_await(&v->client, &req.message, &got, err) != 0 ||
         take_info(got, from->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK, &v->info, err) != 0)
         return -1;
+    if ((how == OPERATION(OPEN_LIVE)) != (v->info.live_entries > 0) ||
+        (v->info.live_entries > 0 && !v->info.is_tree))
+        return dc_fail_invalid_reply("description of the volume", err);
     dc_log(DC_LOG_INFO, "node", "exporting from a reader pod", {"fill", job->record.fill_id},
            {"claim", job->record.claim}, {"from", from->reader_endpoint});
     *ret = dc_steal(v);

@@ -10,12 +10,13 @@ struct dc_remote_volume;
 
 /*
  * Connects, and waits until the reader pod has opened the volume and listed its files.
- * `prefers_image` is as for dc_export_disk_open_image(). Fails with DC_CANCELLED if the job is
+ * `how` is one of the CONTENT_OPEN operations. Fails with DC_CANCELLED if the job is
  * cancelled.
  */
 int dc_remote_volume_open(struct dc_agent *agent, struct dc_job *job,
-                          const Decant__V1alpha1__RemoteSource *from, bool prefers_image,
-                          struct dc_remote_volume **ret, struct dc_err *err);
+                          const Decant__V1alpha1__RemoteSource *from,
+                          Decant__V1alpha1__ContentOperation how, struct dc_remote_volume **ret,
+                          struct dc_err *err);
 /* Closes `*v`, if it is not NULL, and sets it to NULL. No call may be running. */
 void dc_remote_volume_close_at(struct dc_remote_volume **v);
 

@@ -205,7 +205,9 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
         .agent = agent, .job = job, .volume = volume, .serve = req->export->serve};
 
     e.wanted[DC_EXPORT_RAW] = true;
-    if (!from || dc_remote_volume_open(agent, job, from, false, &e.remote, err) == 0)
+    if (!from || dc_remote_volume_open(agent, job, from,
+                                       DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN,
+                                       &e.remote, err) == 0)
         (void)serve_volume(&e, err);
     dc_remote_volume_close_at(&e.remote);
     return -1;

@@ -14,6 +14,7 @@
 #include "chain/index.h"
 #include "decant/cleanup.h"
 #include "export/disk.h"
+#include "export/live_stream.h"
 #include "export/volume_call.h"
 #include "node/fill/disk_file_backup.h"
 #include "push/table_recorder.h"
@@ -31,6 +32,7 @@ typedef Decant__V1alpha1__ReadVolumeResponse response;
 struct dc_reader_content {
     const char *path;
     bool prefers_image;
+    struct dc_live_stream *live; /* If it is set, the remaining fields are unused. */
     struct dc_threads opener;
     atomic_bool is_cancelled;
 
@@ -68,6 +70,13 @@ static void open_disk(void *arg, unsigned index)
     dc_monitor_unlock(&c->monitor);
 }
 
+static int start_opener(struct dc_reader_content *c, struct dc_err *err)
+{
+    const int sys = dc_threads_start(&c->opener, 1);
+
+    return sys == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, sys, "start a thread to open the volume");
+}
+
 static bool await_opener(struct dc_reader_content *c)
 {
     const uint64_t until_ns = dc_clock_ns() + CALL_NS;
@@ -82,6 +91,7 @@ static bool await_opener(struct dc_reader_content *c)
 
 static void close_content(struct dc_reader_content *c)
 {
+    dc_live_stream_stop_at(&c->live);
     c->is_cancelled = true;
     dc_threads_join(&c->opener);
     dc_table_recorder_done(&c->recorder);
@@ -95,7 +105,10 @@ static void close_content(struct dc_reader_content *c)
 static int open_content(const char *path, const Decant__V1alpha1__ContentRequest *req,
                         struct dc_reader_content **ret, struct dc_err *err)
 {
-    if (req->operation != OPERATION(OPEN) && req->operation != OPERATION(OPEN_IMAGE))
+    const bool is_live = req->operation == OPERATION(OPEN_LIVE);
+
+    if (req->operation != OPERATION(OPEN) && req->operation != OPERATION(OPEN_IMAGE) &&
+        !is_live)
         return dc_fail(err, DC_CHANGED, 0, "it was restarted or replaced during the transfer");
     struct dc_reader_content *c = malloc(sizeof *c);
     if (!c)
@@ -106,10 +119,9 @@ static int open_content(const char *path, const Decant__V1alpha1__ContentRequest
                                     .disk.fd = -1};
     dc_monitor_init(&c->monitor);
     pthread_mutex_init(&c->tree_lock, NULL);
-    const int sys = dc_threads_start(&c->opener, 1);
-    if (sys != 0) {
+    if ((is_live ? dc_live_stream_start(path, &c->live, err) : start_opener(c, err)) != 0) {
         close_content(c);
-        return dc_fail(err, DC_NO_MEMORY, sys, "start a thread to open the volume");
+        return -1;
     }
     *ret = c;
     return 0;
@@ -293,9 +305,46 @@ static int run_operation(struct dc_reader_content *c, const request *req, respon
     return rc;
 }
 
+static int describe_live_volume(struct dc_live_stream *live, response *reply,
+                                struct dc_err *err)
+{
+    struct dc_live_estimate estimate;
+
+    if (dc_live_stream_get_estimate(live, dc_clock_ns() + CALL_NS, &estimate, err) != 0 ||
+        add_content(reply, "", err) != 0)
+        return -1;
+    reply->ready = estimate.entries > 0;
+    reply->total = estimate.bytes;
+    reply->content->tree = true;
+    reply->content->live_entries = estimate.entries;
+    return 0;
+}
+
+static int serve_live_volume(struct dc_live_stream *live, const request *req, response *reply,
+                             struct dc_err *err)
+{
+    const Decant__V1alpha1__ContentOperation operation = req->content->operation;
+
+    reply->ready = true;
+    if (operation == OPERATION(CHECK))
+        return 0;
+    if (operation == OPERATION(OPEN_LIVE))
+        return describe_live_volume(live, reply, err);
+    if (operation != OPERATION(READ_LIVE))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "operation %d is not supported for a volume in use", (int)operation);
+    reply->data.data = malloc(CHUNK);
+    if (!reply->data.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    return dc_live_stream_read(live, req->offset, reply->data.data, CHUNK,
+                               dc_clock_ns() + CALL_NS, &reply->data.len, err);
+}
+
 static int serve_content(struct dc_reader_content *c, const request *req, response *reply,
                          struct dc_err *err)
 {
+    if (c->live)
+        return serve_live_volume(c->live, req, reply, err);
     if (!await_opener(c))
         return 0;
     if (c->failure.kind != DC_OK) {

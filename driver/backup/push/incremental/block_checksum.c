@@ -8,8 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "age/primitives.h"
 #include "base/crypto/gmac.h"
 #include "decant/cleanup.h"
+
+int dc_block_checksum_begin_chain(struct dc_chain_index *index, uint64_t block_pieces,
+                                  bool is_encrypted, struct dc_err *err)
+{
+    index->block_bytes = block_pieces * DC_PACKING_PIECE;
+    index->has_content_key = !is_encrypted;
+    return is_encrypted ? 0 : dc_age_random(index->content_key, sizeof index->content_key, err);
+}
 
 int dc_block_checksum_method_init(struct dc_block_checksum_method *m,
                                   const struct dc_age_identity *id,

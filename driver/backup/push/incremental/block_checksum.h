@@ -30,6 +30,10 @@ struct dc_block_checksum_method {
     uint8_t of_zeros[DC_SHA256_BYTES];
 };
 
+/* Gives a new chain its block size and, unless it is encrypted, a random content key. */
+int dc_block_checksum_begin_chain(struct dc_chain_index *index, uint64_t block_pieces,
+                                  bool is_encrypted, struct dc_err *err);
+
 /* `id` is NULL without encryption. The index is borrowed. */
 int dc_block_checksum_method_init(struct dc_block_checksum_method *m,
                                   const struct dc_age_identity *id,

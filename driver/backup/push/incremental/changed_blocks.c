@@ -5,7 +5,6 @@
  */
 #include "push/incremental/changed_blocks.h"
 
-#include "age/primitives.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 
@@ -48,11 +47,7 @@ static int start_new_chain(struct dc_changed_blocks *c, uint64_t pieces, bool is
 
     if (dc_block_layout_choose_size(&c->file->disk, pieces, watch, &size, err) != 0)
         return -1;
-    c->index->block_bytes = size * DC_PACKING_PIECE;
-    c->index->has_content_key = !is_encrypted;
-    return is_encrypted
-               ? 0
-               : dc_age_random(c->index->content_key, sizeof c->index->content_key, err);
+    return dc_block_checksum_begin_chain(c->index, size, is_encrypted, err);
 }
 
 static void start_queues(struct dc_changed_blocks *c)
