@@ -484,6 +484,7 @@ spec:
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
                       group: {type: integer, format: int64, minimum: 0, description: "PVCs whose pods stop together have the same number. Default: 0."}
+                      keepsReaders: {type: string, enum: [Always, IfUnwritten], description: "Pods that mount the PVC read-only are not stopped. With IfUnwritten, that holds only because no pod writes to it."}
                       podRevision: {type: string, maxLength: 253, description: The revision at which the PVC's pod has to come back.}
                       claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
                       emptied: {type: boolean, description: The volume has no files although an earlier copy had some.}

@@ -196,8 +196,11 @@ OPTION(related, include, LIST, "include", "KINDS",
        "schedule: all except Schedule, and Secrets only with --key-secret.");
 OPTION(unrelated, exclude, LIST, "exclude", "KINDS", "Do not back up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
-       "Stop the pods or the VM that use the PVCs, copy the volumes locally, and let them "
+       "Stop the pods or the VM that write to the PVCs, copy the volumes locally, and let them "
        "start again. Required for storage without CSI snapshots, such as local-path.");
+OPTION(no_stop, no_stop, FLAG, "no-stop", NULL,
+       "End the stops of a schedule that was set up with --stop, and take CSI snapshots while "
+       "the workload runs.");
 OPTION(rolling, rolling, CHOICE, "rolling", "unchanged|true|false",
        "With --stop: stop one replica at a time, within its PodDisruptionBudget. The volumes "
        "are then captured at different times. A schedule keeps this setting until you "
@@ -430,9 +433,11 @@ static const struct command {
           .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
                   "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
                   "name."),
-     .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
-                 &cli_option_yes, &related, &unrelated, &accept_loss, STOPPING, &suspend,
-                 &resume, &remove_schedule, &name, &dry_run, STARTING, NAMESPACED}},
+     .options = {&cron,          &time_zone,  &to_bucket,   &secret,
+                 &ca_config_map, &key_secret, &keep,        &cli_option_yes,
+                 &related,       &unrelated,  &accept_loss, STOPPING,
+                 &no_stop,       &suspend,    &resume,      &remove_schedule,
+                 &name,          &dry_run,    STARTING,     NAMESPACED}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "

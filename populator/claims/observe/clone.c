@@ -326,7 +326,7 @@ static const char *describe_source_user(struct dc_view *view, struct dc_observat
     const char *node;
 
     *ret_writes = pod != NULL;
-    if (!pod)
+    if (!pod && !dc_copy_keeps_readers(view, s))
         pod = dc_find_pod_using_claim(view, o->ns, o->name, false);
     if (pod) {
         (void)snprintf(s->user, sizeof s->user, "pod %s",
@@ -420,6 +420,9 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
         dc_can_use_direct_mode(s->observer, view, o->driver,
                                o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "",
                                dc_is_direct_mode_established(s));
+    /* The kubelet has staged the volume for that pod, and CSI allows one staging path. */
+    if (dc_copy_keeps_readers(view, s) && dc_find_running_reader(view, o->ns, o->name))
+        o->direct = false;
     o->attaches = !json_is_false(dc_json_at(
         dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
 }

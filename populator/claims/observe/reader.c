@@ -11,6 +11,7 @@
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/operation_copy.h"
 #include "shared/volumes/permitted_routes.h"
 #include "shared/volumes/upgrade_exception.h"
 
@@ -60,6 +61,17 @@ bool dc_is_duplicate_established(const struct dc_observation *s)
 
 /* --- Users of the source --- */
 
+bool dc_copy_keeps_readers(struct dc_view *view, const struct dc_observation *s)
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *volume =
+        dc_find_operation_copy(view, s->claim, DC_KUBE_WORKLOADSNAPSHOT).volume;
+
+    return o->exact && json_object_get(volume, "keepsReaders") &&
+           strcmp(o->ns, dc_namespace(s->claim)) == 0 &&
+           dc_json_text_is(volume, "claimName", o->name);
+}
+
 /*
  * Readers share a PVC with each other, but yield to a pod that waits for it. All other routes
  * wait for a reader as for any pod.
@@ -68,7 +80,7 @@ static void observe_further_users(struct dc_view *view, struct dc_observation *s
 {
     struct dc_obs_origin *o = &s->observed.origin;
 
-    if (!o->exists || o->snapshot || o->user[0])
+    if (!o->exists || o->snapshot || o->user[0] || dc_copy_keeps_readers(view, s))
         return;
     const bool uses_reader = s->temporary_pvc ? s->observed.temporary_pvc.route.writer ==
                                                     DC_WRITER_WORKER_WITH_READER

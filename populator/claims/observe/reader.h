@@ -17,5 +17,11 @@ bool dc_keeps_former_route(const struct dc_observation *s);
 bool dc_is_direct_mode_established(const struct dc_observation *s);
 bool dc_is_duplicate_established(const struct dc_observation *s);
 
+/*
+ * Whether the PVC is the copy of a WorkloadSnapshot that lets read-only pods stay. See
+ * protection/workloads/read_only_users.h.
+ */
+bool dc_copy_keeps_readers(struct dc_view *view, const struct dc_observation *s);
+
 /* Call it after the source, the worker pod and the fill have been observed. */
 void dc_observe_reader(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);

@@ -79,6 +79,9 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
 
 /* Return a new array of the objects of a kind, or NULL if they cannot be listed. */
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
+/* Sets *ret to the PVCs that match the selector of a snapshot's spec.source, or else to all. */
+int cli_list_selected_claims(struct cli_session *s, const json_t *source, json_t **ret,
+                             struct dc_err *err);
 /* Add the values of --pvc to the WorkloadRestore's spec. Returns false for invalid UTF-8. */
 bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
 /*

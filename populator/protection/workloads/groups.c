@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "workloads/read_only_users.h"
 #include "workloads/run_state.h"
 #include "workloads/stop.h"
 #include "workloads/workload.h"
@@ -82,6 +83,7 @@ static void join_claims_of(struct partition *p, const char *kind, const json_t *
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
 
     dc_workload_find_volumes(source, user, NULL, &used);
+    dc_stop_remove_tolerated_claims(p->volumes, user, used.claims);
     join_claims(p, used.claims);
 }
 

@@ -12,6 +12,7 @@
 #include "runtime/condition.h"
 #include "runtime/stop_names.h"
 #include "workloads/groups.h"
+#include "workloads/read_only_users.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
@@ -248,8 +249,7 @@ static bool check_returned_revision(const struct dc_stop *stop, const json_t *vo
     size_t i;
 
     json_array_foreach (stop->pods, i, pod) {
-        if (!has_other_revision(pod, revision) ||
-            !dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+        if (!has_other_revision(pod, revision) || !dc_stop_is_blocked_by(volume, pod))
             continue;
         dc_stop_report(ret, DC_STOP_REFUSE, DC_STOP_WOULD_CHANGE,
                        "pod %s has changed from revision %s to %s since it was stopped. Try "

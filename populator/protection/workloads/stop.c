@@ -8,6 +8,7 @@
 #include "runtime/storage/storage_class.h"
 #include "workloads/budgets.h"
 #include "workloads/groups.h"
+#include "workloads/read_only_users.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
@@ -175,8 +176,7 @@ static void record_revisions(json_t *status, const struct dc_stop *stop)
         if (dc_group_get_turn(status, volume) != DC_GROUP_CURRENT)
             continue;
         json_array_foreach (stop->pods, k, pod)
-            if (dc_json_label(pod, DC_LABEL_REVISION) &&
-                dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+            if (dc_json_label(pod, DC_LABEL_REVISION) && dc_stop_is_blocked_by(volume, pod))
                 (void)dc_json_put(volume, "podRevision",
                                   json_string(dc_json_label(pod, DC_LABEL_REVISION)));
     }

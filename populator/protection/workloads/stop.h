@@ -94,7 +94,7 @@ json_t *dc_stop_list_candidates(const json_t *workload, const json_t *stateful_s
 void dc_stop_add_workload(json_t *status, const json_t *workload);
 /*
  * Adds the candidates that use a PVC in status.volumes, and the controllers of the other pods
- * that do. `claims` lists existing PVCs.
+ * that do, except for readers that may stay (read_only_users.h). `claims` lists existing PVCs.
  */
 void dc_stop_add_users(json_t *status, const json_t *candidates, const json_t *claims,
                        const json_t *pods);

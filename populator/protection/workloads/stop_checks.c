@@ -14,6 +14,7 @@
 #include "workloads/budgets.h"
 #include "workloads/groups.h"
 #include "workloads/placement.h"
+#include "workloads/read_only_users.h"
 #include "workloads/replica_checks.h"
 #include "workloads/run_state.h"
 #include "workloads/turns.h"
@@ -61,7 +62,7 @@ static const char *find_blocked_claim(const struct check_context *c, const json_
             continue;
         if (c->swap ? dc_workload_pod_holds_pvc(pod, name) &&
                           dc_json_find(c->swap->old_claims, "metadata.name", name)
-                    : dc_workload_pod_uses_pvc(pod, name))
+                    : dc_stop_is_blocked_by(volume, pod))
             return name;
     }
     return NULL;
@@ -407,6 +408,9 @@ void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct d
     if (!has_stopped && !dc_check_returned_pods(stop, ret))
         return;
     dc_check_vms(v, stop, ret);
+    if (!has_stopped && dc_group_get_current(dc_stop_get_status(stop)) == 0 &&
+        dc_stop_has_unexpected_writer(dc_stop_get_status(stop), stop->pods, v->wall_ms / 1000))
+        ret->is_outdated = true;
     if (may_stop)
         check_removal(&c, has_stopped);
     if (swap)

@@ -22,8 +22,8 @@ struct dc_stop_verdict {
     /* With DC_STOP_PROCEED, a warning or "". Otherwise, the cause and its remedy. */
     char message[DC_STOP_TEXT_SIZE];
     /*
-     * The workload has other PVCs than were recorded or, with DC_STOP_WAIT, may have them after
-     * the wait. A snapshot then provisions no copies, and begins again.
+     * The workload has other PVCs or writers than were recorded or, with DC_STOP_WAIT, may have
+     * them after the wait. A snapshot then provisions no copies, and begins again.
      */
     bool is_outdated;
 };

@@ -3,6 +3,7 @@
 #include "workloads/stop.h"
 
 #include "workloads/groups.h"
+#include "workloads/read_only_users.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
@@ -82,7 +83,7 @@ static bool blocks_group(const struct dc_stop *stop, const json_t *pod, enum dc_
 
         if (dc_group_get_turn(status, volume) == turn &&
             (deletes_claims ? dc_workload_pod_holds_pvc(pod, claim)
-                            : dc_workload_pod_uses_pvc(pod, claim)))
+                            : dc_stop_is_blocked_by(volume, pod)))
             return true;
     }
     return false;

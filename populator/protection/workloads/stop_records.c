@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/read_only_users.h"
 #include "workloads/run_state.h"
 #include "workloads/workload.h"
 
@@ -120,17 +121,18 @@ static void add_if_user(json_t *status, const json_t *workload, const json_t *cl
 
     dc_workload_find_volumes(source, workload, dc_workload_is_running(workload) ? NULL : claims,
                              &used);
+    dc_stop_remove_tolerated_claims(json_object_get(status, "volumes"), workload, used.claims);
     if (has_any_claim(status, used.claims))
         dc_stop_add_workload(status, workload);
 }
 
-static bool uses_any_claim(const json_t *status, const json_t *pod)
+static bool blocks_any_claim(const json_t *status, const json_t *pod)
 {
     const json_t *volume;
     size_t i;
 
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
-        if (dc_workload_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
+        if (dc_stop_is_blocked_by(volume, pod))
             return true;
     return false;
 }
@@ -163,7 +165,7 @@ static void add_owner_of(json_t *status, const json_t *candidates, const json_t 
 {
     const json_t *owner = dc_workload_find_replacing_controller(pod);
 
-    if (!owner || !uses_any_claim(status, pod))
+    if (!owner || !blocks_any_claim(status, pod))
         return;
     const json_t *workload = find_candidate(candidates, pod);
 
@@ -223,7 +225,7 @@ void dc_stop_add_nodes(json_t *status, const json_t *pods)
     json_array_foreach (pods, i, pod) {
         const char *node = dc_json_str(pod, "spec.nodeName");
 
-        if (node && uses_any_claim(status, pod))
+        if (node && blocks_any_claim(status, pod))
             add_node(status, node);
     }
 }

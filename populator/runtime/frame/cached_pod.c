@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
 #include "kube/parse_object.h"
 #include "runtime/names.h"
@@ -128,7 +129,11 @@ static void record_container_access(struct pod_parser *r, json_t *volumes)
     }
 }
 
-/* Whether the volume is declared read-only, or all its mounts are. */
+/*
+ * Whether the volume is declared read-only, or all its mounts are. See makeMounts() and
+ * makeBlockVolumes() in pkg/kubelet/kubelet_pods.go. Neither the access modes nor the PV's own
+ * readOnly field make the kubelet mount a volume read-only.
+ */
 static bool is_read_only(const json_t *volume)
 {
     return dc_json_bool(volume, "readOnly") ||
@@ -152,6 +157,22 @@ static void put_claims(struct pod_parser *r, json_t *spec, json_t *volumes)
     }
     put_value(r, spec, "claims", claims);
     put_value(r, spec, "written", written);
+}
+
+json_t *dc_list_read_only_claims(struct dc_json_span pod)
+{
+    struct pod_parser r = {.metadata = dc_span_member(pod, "metadata"),
+                           .spec = dc_span_member(pod, "spec")};
+    dc_autojson json_t *volumes = read_volumes(&r), *spec = json_object();
+    json_t *names = json_array(), *claim;
+    size_t i;
+
+    put_claims(&r, spec, volumes);
+    json_array_foreach (r.failed ? NULL : json_object_get(spec, "claims"), i, claim)
+        if (!dc_json_strings_contain(json_object_get(spec, "written"),
+                                     json_string_value(claim)))
+            json_array_append(names, claim);
+    return names;
 }
 
 static void add_claim_keys(const json_t *pod, struct dc_keys *ret)

@@ -32,6 +32,11 @@ extern const struct dc_index dc_pods_by_claim;
  * treat all namespaces as Decant's.
  */
 int dc_read_pod(const void *arg, struct dc_json_span text, json_t **ret, struct dc_err *err);
+/*
+ * Returns a new array of the PVCs that a pod or pod template uses, but cannot write to. An
+ * ephemeral volume needs the pod's name. The array is empty if the text is incomplete.
+ */
+json_t *dc_list_read_only_claims(struct dc_json_span pod);
 /* Whether a result of dc_read_pod() is a worker pod, which is cached in full. */
 bool dc_is_whole_pod(const json_t *pod);
 /*

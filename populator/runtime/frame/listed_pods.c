@@ -60,6 +60,14 @@ static int mark_reader(json_t *pod, struct dc_json_span text, struct dc_err *err
     return 0;
 }
 
+static void add_read_only_claims(json_t *pod, struct dc_json_span text)
+{
+    dc_autojson json_t *names = dc_list_read_only_claims(text);
+
+    if (json_array_size(names) > 0)
+        dc_json_put(json_object_get(pod, "spec"), "readOnlyClaims", dc_steal(names));
+}
+
 static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
                         struct dc_err *err)
 {
@@ -76,6 +84,7 @@ static int read_any_pod(const void *arg, struct dc_json_span text, json_t **ret,
         return -1;
     if (!add_containers(pod, get_spec_member(text, "containers")))
         return dc_fail(err, DC_UNAVAILABLE, 0, "cannot parse a pod");
+    add_read_only_claims(pod, text);
     *ret = dc_steal(pod);
     return 0;
 }

@@ -5,7 +5,8 @@
  *
  * Most of a pod describes its containers. A listed pod keeps only the name and the resources of
  * each container, and has no init or ephemeral containers. Its status is complete.
- * dc_get_reader_anchor() works on it as on a cached pod.
+ * dc_get_reader_anchor() works on it as on a cached pod, and spec.readOnlyClaims has the result
+ * of dc_list_read_only_claims(), unless that is empty.
  */
 #pragma once
 #include "kube/list_item_reader.h"

@@ -255,6 +255,18 @@ const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const c
     return find_pod(view, ns, claim, dc_pod_runs, "spec.written");
 }
 
+const json_t *dc_find_running_reader(struct dc_view *view, const char *ns, const char *claim)
+{
+    const json_t *pods = dc_view_find(view, &dc_pods_by_claim, ns, claim), *pod;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if (dc_json_text_is(pod, "status.phase", "Running") && !dc_get_reader_anchor(pod) &&
+            !lists_claim(dc_json_at(pod, "spec.written"), claim))
+            return pod;
+    return NULL;
+}
+
 const json_t *dc_find_unscheduled_pod(struct dc_view *view, const char *ns, const char *claim)
 {
     return find_pod(view, ns, claim, awaits_node, "spec.claims");

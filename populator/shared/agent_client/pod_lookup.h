@@ -76,6 +76,8 @@ const json_t *dc_find_pod_mounting_claim(struct dc_view *view, const char *ns,
                                          const char *claim);
 /* Returns a scheduled, unfinished pod that can write to the PVC, or NULL. */
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
+/* Returns a Running pod that can only read the PVC, or NULL. Reader pods do not count. */
+const json_t *dc_find_running_reader(struct dc_view *view, const char *ns, const char *claim);
 
 /* Returns an unscheduled pod that uses the PVC, or NULL. Reader pods do not count. */
 const json_t *dc_find_unscheduled_pod(struct dc_view *view, const char *ns, const char *claim);

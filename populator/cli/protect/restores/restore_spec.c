@@ -43,6 +43,21 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
     return objects;
 }
 
+int cli_list_selected_claims(struct cli_session *s, const json_t *source, json_t **ret,
+                             struct dc_err *err)
+{
+    dc_autobuf struct dc_buf selector = DC_BUF(DC_WORKLOAD_SELECTOR_SIZE);
+
+    if (!dc_workload_selector_text(json_object_get(source, "selector"), &selector))
+        return dc_fail(err, DC_EXHAUSTED, 0, "the schedule's selector is too long");
+    const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
+                                         .ref = {DC_KUBE_PVC, s->ns, NULL, NULL},
+                                         .label_selector =
+                                             selector.len > 0 ? selector.data : NULL};
+
+    return cli_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
+}
+
 /* For a snapshot of a Pod, restore only its PVCs. Something else creates the Pod. */
 json_t *cli_restore_target(const json_t *snapshot)
 {
@@ -301,18 +316,10 @@ static const json_t *find_import(const json_t *imports, const char *backup)
 static int stop_users_of_source(struct cli_session *s, const json_t *source, json_t *spec,
                                 struct dc_err *err)
 {
-    dc_autobuf struct dc_buf selector = DC_BUF(DC_WORKLOAD_SELECTOR_SIZE);
     DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
     dc_autojson json_t *claims = NULL, *pod = NULL, *users = json_array();
 
-    if (!dc_workload_selector_text(json_object_get(source, "selector"), &selector))
-        return dc_fail(err, DC_EXHAUSTED, 0, "the schedule's selector is too long");
-    const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
-                                         .ref = {DC_KUBE_PVC, s->ns, NULL, NULL},
-                                         .label_selector =
-                                             selector.len > 0 ? selector.data : NULL};
-
-    if (cli_list(s, &list, &claims, err) != DC_KUBE_DONE ||
+    if (cli_list_selected_claims(s, source, &claims, err) != 0 ||
         (dc_json_text_is(source, "kind", "Pod") &&
          cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
              0))

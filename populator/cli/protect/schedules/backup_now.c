@@ -634,7 +634,7 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
                                  : use_schedule(&r, &code, &err);
 
     r.ns = r.session.ns;
-    if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
+    if (rc < 0 || settings->dry_run || request_backup(&r, &err) != 0)
         return cli_finish(&r.session, code, &err);
     if (await_backup(&r, &err) == CLI_FAILED && err.kind == DC_OK)
         code = COPY_EXIT_WRONG;

@@ -12,7 +12,6 @@
 #include "base/num.h"
 #include "base/system/required_memory.h"
 #include "base/text/text.h"
-#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/common/backup_names.h"
@@ -22,6 +21,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
 #include "cli/protect/schedules/change_schedule.h"
+#include "cli/protect/schedules/kept_settings.h"
 #include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
@@ -46,6 +46,8 @@ struct schedule {
     size_t n;
     uint64_t began_ns;
     json_t *manual;  /* The existing schedule if it ran only on request, or NULL. */
+    json_t *export;  /* The existing VolumeExport of that name, or NULL. */
+    size_t n_kept;   /* How many settings of the existing objects differ from the options. */
     bool has_warned; /* A failure of an earlier run has been printed. */
     enum copy_exit code;
 };
@@ -305,6 +307,9 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     /* A single backup also runs while its schedule is suspended. */
     if (c->session->settings->cron && dc_json_bool(stored, "spec.suspend"))
         (void)json_object_set_new(changes, "suspend", json_false());
+    if (c->session->settings->cron && !json_object_get(dc_json_at(m.object, "spec"), "copy") &&
+        cli_schedule_stops_pods(stored))
+        (void)json_object_set_new(changes, "noStop", json_true());
     return changes;
 }
 
@@ -331,6 +336,8 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
         dc_err_append(err, " --stop-timeout %" PRIu64 "s", o->stop_timeout_s);
     if (json_object_get(changes, "copy") && o->storage_class)
         dc_err_append(err, " --storage-class %s", o->storage_class);
+    if (json_object_get(changes, "noStop"))
+        dc_err_append(err, " --no-stop");
     if (json_object_get(changes, "suspend"))
         dc_err_append(err, " --resume");
 }
@@ -354,6 +361,7 @@ static void suggest_change(const struct schedule *c, const json_t *stored,
     }
     dc_err_append(err, "To %s, first run: kubectl decant schedule %s",
                   adds_stop ? "stop the workload for every scheduled snapshot"
+                  : json_object_get(changes, "noStop")  ? "end the stops for its snapshots"
                   : json_object_get(changes, "suspend") ? "resume it"
                                                         : "change them",
                   c->name);
@@ -433,36 +441,15 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
                   : json_object_get(changes, "suspend") && json_object_size(changes) == 1
                       ? ", but is suspended"
                       : " with different settings");
-    if (is_unrelated)
+    if (is_unrelated) {
         dc_err_append(err, "Choose another --name");
-    else
-        suggest_change(c, stored, changes, err);
+        return -1;
+    }
+    /* One command makes the changes to both objects. */
+    if (c->export && c->n > 1)
+        (void)json_object_update_new(changes, find_changes(c, c->manifests[1], c->export));
+    suggest_change(c, stored, changes, err);
     return -1;
-}
-
-/* Tells the user about settings of an existing export that a new one would not have. */
-static void report_kept_settings(const struct schedule *c, const json_t *wanted,
-                                 const json_t *export)
-{
-    const struct cli_settings *o = c->session->settings;
-    dc_autobuf struct dc_buf kinds = DC_BUF(200);
-    const json_t *kind;
-    size_t i;
-
-    json_array_foreach (dc_json_at(wanted, "spec.include"), i, kind)
-        if (!dc_json_strings_contain(dc_json_at(export, "spec.include"),
-                                     json_string_value(kind)))
-            (void)dc_buf_addf(&kinds, "%s%s", kinds.len > 0 ? "," : "",
-                              json_string_value(kind));
-    if (kinds.len > 0)
-        cli_notify(c->session,
-                   "warning: these backups lack objects that the pods may need. To add them, "
-                   "run: kubectl decant schedule %s --include %s %s",
-                   c->name, kinds.data, c->session->kubectl_options);
-    if (o->keep == 0 && !(c->manual && o->cron) && dc_json_at(export, "spec.snapshotsToKeep"))
-        cli_notify(c->session,
-                   "the earlier --keep %" PRId64 " still applies, so older backups are deleted",
-                   dc_json_int(export, "spec.snapshotsToKeep"));
 }
 
 /* Applies the options that check_existing() permits. Both objects are as they were found. */
@@ -473,6 +460,7 @@ static int update_existing(struct schedule *c, const json_t *schedule, const jso
     struct cli_settings changes = *o;
 
     changes.include.n = changes.exclude.n = 0;
+    changes.no_stop = false;
     changes.stop = can_change_stop(c, schedule);
     changes.rolling = CLI_ROLLING_UNCHANGED;
     if (changes.stop && changes_rolling(o, schedule))
@@ -545,11 +533,15 @@ static int create_objects(struct schedule *c, struct dc_err *err)
     struct cli_session *s = c->session;
     dc_autojson json_t *schedule = NULL, *export = NULL;
 
+    /* Without --to, the user needs no permission to read it. */
+    (void)cli_get(s, DC_KUBE_VOLUMEEXPORT, c->name, &c->export, &(struct dc_err){0});
+    if (!cli_is_export_of_schedule(c->export, c->name))
+        json_decref(dc_steal(c->export));
     if (check_object(c, 0, &schedule, err) != 0 ||
         (c->n > 1 && check_object(c, 1, &export, err) != 0))
         return -1;
-    if (export)
-        report_kept_settings(c, c->manifests[1].object, export);
+    c->n_kept = cli_report_kept_settings(s, (struct cli_stored_schedule){schedule, c->export},
+                                         c->manifests[1].object);
     if (schedule && update_existing(c, schedule, export, err) != 0)
         return -1;
     cli_set_interrupt_message(
@@ -736,8 +728,9 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
     json_decref(c.created[0]);
     json_decref(c.created[1]);
     json_decref(c.manual);
+    json_decref(c.export);
     *ret_code = c.code;
-    return rc;
+    return rc == 0 ? c.n_kept > 0 : -1;
 }
 
 enum copy_exit cli_schedule(const struct cli_settings *s)
@@ -756,11 +749,15 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
                 s->command, s->command);
         return COPY_EXIT_USAGE;
     }
-    if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
+    const int rc = cli_set_up_schedule(&session, s, &code, &err);
+
+    if (rc >= 0 && !s->dry_run) {
         (void)snprintf(result, sizeof result,
                        "Schedule %s is %s. To test it, run: kubectl decant backup %s %s", name,
-                       s->no_wait ? "created, but not checked yet" : "set up", name,
-                       session.kubectl_options);
+                       rc > 0       ? "in place, and keeps its earlier settings"
+                       : s->no_wait ? "created, but not checked yet"
+                                    : "set up",
+                       name, session.kubectl_options);
         (void)cli_print_result(s->output, name, result, &err);
     }
     return cli_finish(&session, code, &err);

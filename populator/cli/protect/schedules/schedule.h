@@ -9,7 +9,8 @@
 /*
  * Open the session, create the objects that the command line describes, and wait for the
  * controller's checks. Without --cron, the schedule runs only on request. With --dry-run, the
- * objects are only printed. After a failure, *ret_code is for cli_finish().
+ * objects are only printed. Returns 1 if existing objects keep settings that the options lack.
+ * After a failure, returns -1, and *ret_code is for cli_finish().
  */
 int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
                         enum copy_exit *ret_code, struct dc_err *err);

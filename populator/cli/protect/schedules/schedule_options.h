@@ -11,6 +11,10 @@ struct cli_schedule_traits {
 /* Returns the name for the scheduled WorkloadSnapshot and its VolumeExport. */
 const char *cli_get_schedule_name(const struct cli_settings *s);
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
+static inline bool cli_schedule_stops_pods(const json_t *schedule)
+{
+    return dc_json_text_is(schedule, "spec.copy.consistency", "Stop");
+}
 /* Returns the traits of the new schedule that the command line describes. */
 struct cli_schedule_traits cli_get_schedule_traits(const struct cli_settings *s);
 /* Checks that --include and --exclude are valid for such a schedule. */

@@ -31,6 +31,9 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 
 int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err)
 {
+    if (s->no_stop && cli_sets_copy(s))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--no-stop contradicts %s",
+                       s->stop ? "--stop" : "--rolling");
     if (s->stop)
         return 0;
     if (s->rolling != CLI_ROLLING_UNCHANGED)

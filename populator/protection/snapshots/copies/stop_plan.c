@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "workloads/groups.h"
 #include "workloads/lock.h"
+#include "workloads/read_only_users.h"
 #include "workloads/turns.h"
 
 static const char *const phases[] = {
@@ -97,8 +98,9 @@ static bool may_write(const json_t *pod, const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
-        if (is_current(snapshot, volume) && (is_new ? dc_workload_pod_holds_pvc(pod, claim)
-                                                    : dc_workload_pod_uses_pvc(pod, claim)))
+        if (is_current(snapshot, volume) && !dc_stop_tolerates_pod(volume, pod) &&
+            (is_new ? dc_workload_pod_holds_pvc(pod, claim)
+                    : dc_workload_pod_uses_pvc(pod, claim)))
             return true;
     }
     return false;
