@@ -187,7 +187,7 @@ spec:
     - name: keepsClaims
       expression: params.status.stopped && (params.status.phase == "InProgress" || !variables.replacing)
     - {name: reservesNames, expression: "true"}
-    - {name: readOnly, expression: "[].map(v, string(v))"}
+    - {name: readOnly, expression: "[]"}
     - name: holder
       expression: >-
         "WorkloadRestore " + params.metadata.name + (has(params.spec.move) ? " is moving" : " is restoring") + " the PVC"

@@ -63,6 +63,7 @@ decant_feature(PROTECTION decant_cli
         protect/backups/pod_checks.c protect/backups/prune.c protect/backups/recover.c
         protect/backups/recovered_claims.c protect/backups/recovered_vm.c protect/backups/rewrite_manifests.c
         protect/backups/salvage.c protect/backups/storage_classes.c protect/backups/store.c
+        protect/backups/unchanged_claims.c
         protect/backups/verify.c protect/backups/volume_export.c protect/backups/volume_reader.c
         protect/restores/move.c protect/restores/move_edits.c protect/restores/move_in_parts.c
         protect/restores/move_warnings.c protect/restores/restore.c protect/restores/restore_changes.c

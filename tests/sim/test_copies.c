@@ -606,6 +606,33 @@ static void stop_all_users_of_the_pvcs(void)
     sim_await(dc_json_int(sim_latest(web), "status.readyReplicas") == 2);
 }
 
+static const json_t *make_reader(const char *claim)
+{
+    json_t *pod = sim_keep(json_deep_copy(make_pod(claim)));
+    const json_t *volume = json_array_get(dc_json_at(pod, "spec.volumes"), 0);
+
+    (void)dc_json_put(json_object_get(volume, "persistentVolumeClaim"), "readOnly",
+                      json_true());
+    return pod;
+}
+
+static void leave_readers_running(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *reader = sim_create_json(make_reader("logs-db-0"));
+    json_t *another = sim_keep(json_deep_copy(make_reader("data-db-0")));
+
+    (void)dc_json_put(json_object_get(another, "metadata"), "name", json_string("another"));
+    sim_await(dc_json_text_is(sim_latest(reader), "status.phase", "Running"));
+    const json_t *snapshot = create_snapshot("backup", sim_random(2) ? SET : ALL_PVCS);
+
+    sim_await(dc_ws_get_copy_phase(sim_latest(snapshot)) >= DC_WS_COPY_COPYING);
+    assert_true(may_create(another));
+    expect_end(snapshot, "Ready");
+    assert_string_equal(sim_content(get_part(snapshot, 1)), "first");
+    assert_true(sim_latest(reader) && !dc_json_is_deleting(sim_latest(reader)));
+}
+
 static void stop_the_pod_that_is_the_source(void)
 {
     prepare(LOCAL_PATH);
@@ -811,6 +838,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(back_up_after_a_restore_gets_no_volume, .max_runs = 1),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
+    SCENARIO(leave_readers_running, .max_runs = 3),
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
     SCENARIO(sync_from_git_after_a_restore_fails, .max_runs = 1),

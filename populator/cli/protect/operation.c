@@ -267,7 +267,8 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
 
 static void announce_changes(struct cli_operation *p, const json_t *object)
 {
-    if (!p->has_printed_changes && dc_json_at(object, "status.dataTime") &&
+    if (!p->has_printed_changes &&
+        (dc_json_at(object, "status.dataTime") || dc_json_at(object, "status.unchanged")) &&
         !dc_json_text_is(object, "status.phase", "Failed")) {
         cli_print_restore_changes(&p->session, object);
         p->has_printed_changes = true;

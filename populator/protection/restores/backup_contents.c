@@ -17,10 +17,11 @@
 #include "base/time/retention.h"
 #include "chain/manifests_header.h"
 #include "restores/definition.h"
+#include "restores/unchanged_claims.h"
 
 /* A partial backup is restored only if the user has selected PVCs, or allows mixed ages. */
 static bool check_complete(const json_t *restore, const json_t *contents,
-                           struct dc_ws_refusal *r)
+                           const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *volumes = json_object_get(contents, "volumes"), *volume;
     size_t i;
@@ -38,9 +39,10 @@ static bool check_complete(const json_t *restore, const json_t *contents,
                        dc_json_str(contents, "missingVolumes"));
     json_array_foreach (volumes, i, volume) {
         const size_t len = strlen(r->message);
+        const char *name = dc_json_text_or_empty(volume, "claimName");
 
-        (void)snprintf(r->message + len, sizeof r->message - len, " --pvc %s",
-                       dc_json_text_or_empty(volume, "claimName"));
+        if (dc_wr_judge_replaced_pvc(name, DC_PVC_BY_WORKLOAD, f).outcome != DC_PVC_EXCLUDED)
+            (void)snprintf(r->message + len, sizeof r->message - len, " --pvc %s", name);
     }
     return false;
 }
@@ -135,6 +137,25 @@ static bool add_volumes(json_t *status, const json_t *restore, const json_t *con
                         dc_json_str(restore, "spec.backup.name"));
 }
 
+static void add_unbound_claims(json_t *status, const json_t *restore, const json_t *contents,
+                               const struct dc_wr_findings *f)
+{
+    dc_autojson json_t *used =
+        f->workload ? dc_wr_list_target_claims(restore, f->workload, f->claims) : NULL;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(contents, "unboundVolumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "claimName");
+
+        if (!used || dc_json_strings_contain(used, name))
+            (void)dc_json_append(status, "excludedVolumes",
+                                 json_pack("{ss ss sO}", "name", name, "reason",
+                                           DC_PVC_NEVER_BOUND, "claim",
+                                           json_object_get(volume, "claim")));
+    }
+}
+
 /* Only the VolumeExport knows when the snapshot began. The name has the due time. */
 static void add_capture_time(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f)
@@ -174,10 +195,11 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
                            dc_json_str(restore, "spec.backup.name"));
         return NULL;
     }
-    if (!check_complete(restore, contents, r) ||
+    if (!check_complete(restore, contents, f, r) ||
         !add_volumes(status, restore, contents, f, r) ||
         (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
         return NULL;
+    add_unbound_claims(status, restore, contents, f);
     add_capture_time(status, restore, f);
     if (dc_json_bool(contents, "rolling"))
         (void)dc_json_append(status, "sourceIndications",

@@ -10,8 +10,10 @@
 #include "restores/backup.h"
 #include "restores/copy_labels.h"
 #include "restores/definition.h"
+#include "restores/empty_claims.h"
 #include "restores/objects.h"
 #include "restores/repeats.h"
+#include "restores/unchanged_claims.h"
 #include "runtime/names.h"
 #include "runtime/storage/traits.h"
 #include "schedules/scheduled_snapshot.h"
@@ -252,11 +254,13 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
 }
 
 /* A name in claimNames is that of the PVC to replace, or else that of a PVC in the backup. */
-static bool is_volume_selected(const struct name_mapping *n, const json_t *taken)
+static bool is_volume_selected(const json_t *status, const struct name_mapping *n,
+                               const json_t *taken)
 {
     const char *original = dc_json_text_or_empty(taken, "originalName");
 
-    return (!n->only || dc_json_text_is(taken, "claimName", n->only)) &&
+    return !dc_wr_is_unchanged(status, dc_json_text_or_empty(taken, "claimName")) &&
+           (!n->only || dc_json_text_is(taken, "claimName", n->only)) &&
            (!n->chosen ||
             dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")) ||
             (dc_json_strings_contain(n->chosen, original) &&
@@ -273,7 +277,7 @@ static bool check_claims(const json_t *status, const struct name_mapping *n,
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
         const char *old = dc_json_text_or_empty(taken, "claimName");
 
-        if (is_volume_selected(n, taken) &&
+        if (is_volume_selected(status, n, taken) &&
             !check_claim(f, json_object_get(status, "workloads") != NULL, old,
                          rename_claim(workload, n, old, name), r))
             return false;
@@ -384,14 +388,35 @@ static json_t *make_volume(const json_t *restore, const struct name_mapping *n,
         (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
 }
 
+static void add_claims_without_volumes(json_t *status, const json_t *restore,
+                                       const struct name_mapping *n,
+                                       const struct dc_wr_findings *f)
+{
+    const json_t *workload = dc_json_at(f->snapshot, "status.workload"), *item;
+    char name[NAME_SIZE];
+    size_t i;
+
+    /* An undo brings back exactly what was replaced. */
+    if (n->only || (n->chosen && !dc_json_bool(restore, "spec.skipExcluded")) ||
+        dc_json_at(f->snapshot, "spec.undo"))
+        return;
+    if (strcmp(n->from, n->to) == 0)
+        dc_wr_record_unchanged(status, restore, f);
+    json_array_foreach (dc_json_at(f->snapshot, "status.excludedVolumes"), i, item)
+        dc_wr_record_empty_claim(
+            status, restore, item,
+            rename_claim(workload, n, dc_json_text_or_empty(item, "name"), name), f);
+}
+
 static bool add_volumes(json_t *status, const json_t *restore, const struct name_mapping *n,
                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *taken;
     size_t i;
 
+    add_claims_without_volumes(status, restore, n, f);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
-        if (!is_volume_selected(n, taken))
+        if (!is_volume_selected(status, n, taken))
             continue;
         json_t *volume = make_volume(restore, n, f, i);
         const char *name = dc_json_text_or_empty(volume, "claimName");
@@ -404,7 +429,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
             !dc_wr_record_sources(volume, restore, taken, f))
             return false;
     }
-    return true;
+    return dc_wr_check_remaining_volumes(status, restore, f, r);
 }
 
 /* The manifest of a deleted PVC is taken to be like the PVC in the snapshot. */
@@ -548,13 +573,13 @@ static bool add_workload(json_t *status, const json_t *restore, const struct nam
            dc_wr_add_revisions(status, f->snapshot, f->workload);
 }
 
-/* The lists of workloads are read only if the restore may stop the users of its PVCs. */
+/* The lists of workloads are missing if the controller may not read them. */
 static void add_users(json_t *status, const json_t *restore, const struct dc_wr_findings *f)
 {
     dc_autojson json_t *candidates =
         dc_stop_list_candidates(f->workload, f->stateful_sets, f->deployments);
 
-    if (f->stateful_sets)
+    if (f->stateful_sets && dc_wr_stops_users(restore))
         dc_stop_add_users(status, candidates, f->claims, f->pods);
     if (dc_json_at(restore, "spec.move"))
         dc_group_assign(status, candidates, f->pods);

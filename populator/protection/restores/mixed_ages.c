@@ -6,8 +6,9 @@
 
 #include "base/text/text_list.h"
 #include "restores/definition.h"
+#include "restores/empty_claims.h"
 #include "restores/objects.h"
-#include "schedules/scheduled_snapshot.h"
+#include "restores/unchanged_claims.h"
 
 /* A user who selects PVCs knows that the others stay as they are. A move changes no data. */
 static bool allows_mixed_ages(const struct dc_wr_observation *s)
@@ -21,9 +22,25 @@ static bool allows_mixed_ages(const struct dc_wr_observation *s)
                                           : dc_json_at(spec, "claimNames") != NULL;
 }
 
-static bool is_restored(const struct dc_wr_observation *s, const char *claim)
+/* Whether the restore neither replaces the PVC, nor leaves it alone on purpose. */
+static bool is_left_out(const struct dc_wr_observation *s, const char *claim)
 {
-    return dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", claim);
+    const json_t *status = json_object_get(s->restore, "status");
+
+    return !dc_json_find(json_object_get(status, "volumes"), "claimName", claim) &&
+           !dc_wr_is_unchanged(status, claim) && !dc_wr_is_without_data(status, claim);
+}
+
+static const char *find_missing_claim(const struct dc_wr_observation *s)
+{
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (dc_json_at(s->related->snapshot, "status.excludedVolumes"), i, each)
+        if (dc_get_recorded_outcome(each) == DC_PVC_MISSING &&
+            is_left_out(s, dc_json_text_or_empty(each, "name")))
+            return dc_json_text_or_empty(each, "name");
+    return NULL;
 }
 
 /* --- The snapshot or backup of a workload --- */
@@ -65,7 +82,7 @@ static const char *find_unrestored_claim(const struct dc_wr_observation *s, cons
     json_array_foreach (names, i, each) {
         const char *name = json_string_value(each);
 
-        if (!is_restored(s, name) &&
+        if (is_left_out(s, name) &&
             !dc_wr_is_outdated_state_pvc(s->restore,
                                          dc_wr_find_by_name(s->related->claims, name)))
             return name;
@@ -155,7 +172,7 @@ static const char *find_newer_replica(const struct dc_wr_observation *s)
     size_t i;
 
     json_array_foreach (captured ? s->related->claims : NULL, i, claim)
-        if (!is_restored(s, dc_name(claim)) && !(undoes_move && dc_wr_was_swapped(claim)) &&
+        if (is_left_out(s, dc_name(claim)) && !(undoes_move && dc_wr_was_swapped(claim)) &&
             has_restored_sibling(s, dc_name(claim)) &&
             strcmp(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), captured) > 0)
             return dc_name(claim);
@@ -172,7 +189,7 @@ bool dc_wr_check_ages(struct dc_wr_observation *s)
     if (s->observed.objection.reason || refuse_unused_claim(s, used.claims) ||
         allows_mixed_ages(s))
         return true;
-    const char *name = dc_snapshot_missing_claim(s->related->snapshot);
+    const char *name = find_missing_claim(s);
 
     if (!name)
         name =

@@ -8,7 +8,9 @@
 #include "base/num.h"
 #include "kube/patch.h"
 #include "restores/definition.h"
+#include "restores/empty_claims.h"
 #include "restores/objects.h"
+#include "restores/unchanged_claims.h"
 #include "runtime/names.h"
 #include "runtime/storage/storage_class.h"
 #include "schedules/scheduled_snapshot.h"
@@ -166,10 +168,25 @@ static bool restores_whole_workload(const json_t *restore)
 
 static void add_unrestored_pvc(struct dc_wr_observation *s, json_t *name)
 {
-    if (json_array_size(s->not_restored) == DC_WORKLOAD_VOLUMES)
+    const json_t *status = json_object_get(s->restore, "status");
+
+    if (json_array_size(s->not_restored) == DC_WORKLOAD_VOLUMES ||
+        dc_wr_is_unchanged(status, json_string_value(name)) ||
+        dc_wr_is_without_data(status, json_string_value(name)))
         return;
     (void)json_array_append(s->not_restored, name);
     add_to_list(s->not_restored_text, sizeof s->not_restored_text, "", json_string_value(name));
+}
+
+static size_t count_replaceable_volumes(const struct dc_wr_observation *s)
+{
+    const json_t *taken;
+    size_t i, n = 0;
+
+    json_array_foreach (dc_json_at(s->related->snapshot, "status.volumes"), i, taken)
+        n += !dc_wr_is_unchanged(json_object_get(s->restore, "status"),
+                                 dc_json_text_or_empty(taken, "claimName"));
+    return n;
 }
 
 /* Without a workload, only the snapshot knows which PVCs belong with the restored ones. */
@@ -180,7 +197,7 @@ static void list_excluded_pvcs(struct dc_wr_observation *s)
 
     if ((!s->workload && dc_json_at(s->restore, "spec.target.name")) ||
         json_array_size(dc_json_at(s->restore, "status.volumes")) !=
-            json_array_size(dc_json_at(snapshot, "status.volumes")))
+            count_replaceable_volumes(s))
         return;
     json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, excluded)
         if (dc_snapshot_excludes_claim(excluded))
@@ -224,6 +241,7 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
     const json_t *condition = dc_json_status_condition(status, "Complete");
     const json_t *rival = dc_lock_find_conflict(restore, status, related->restores);
     dc_autojson json_t *states = json_array();
+    dc_autojson json_t *empty = dc_wr_build_missing_empty_claim(restore, related->claims);
     struct dc_wr_observed *o = &ret->observed;
 
     memset(ret, 0, sizeof *ret);
@@ -247,6 +265,7 @@ void dc_wr_observe(const json_t *restore, const struct dc_wr_related *related,
         .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore),
                      dc_json_str(related->copying_snapshot, "metadata.name")},
         .may_stop = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
+        .lacks_empty_claim = empty != NULL,
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),
         .message = dc_json_text_or_empty(condition, "message"),

@@ -361,7 +361,10 @@ static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
         return DC_WR_START;
     if (o->revisions == DC_WR_REVISIONS_UNOWNED)
         return DC_WR_OWN_REVISIONS;
-    return o->vm.unowned_state ? DC_WR_OWN_STATE : DC_WR_NO_ACTION;
+    if (o->vm.unowned_state)
+        return DC_WR_OWN_STATE;
+    /* This comes last, so that a full quota cannot keep the workloads stopped. */
+    return o->lacks_empty_claim ? DC_WR_CREATE_EMPTY_CLAIM : DC_WR_NO_ACTION;
 }
 
 static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
@@ -387,8 +390,10 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->stopped = o->stopped && action <= DC_WR_START;
         /* No pod may start on the restored data with the previous definition. */
         p->fenced = o->fenced && action < DC_WR_START && !refused;
-        dc_wr_report(p, "Definition",
-                     "all volumes are restored; restoring the definition of the workload");
+        dc_wr_report(p, "Definition", "all volumes are restored; %s",
+                     action == DC_WR_CREATE_EMPTY_CLAIM
+                         ? "creating the PVCs that had no volume"
+                         : "restoring the definition of the workload");
     } else {
         p->phase = DC_WR_SUCCEEDED;
         p->stopped = false;

@@ -231,6 +231,7 @@ struct dc_wr_observed {
     const char *missing;
     /* The workload's PVCs that are not in the snapshot, as in "a, b". */
     const char *not_restored;
+    bool lacks_empty_claim; /* See empty_claims.h. */
     struct dc_stop_state state;
     bool may_stop; /* targetReadinessPolicy allows stopping the workload. */
     bool stopped;  /* This restore stopped the workload and must restart it. */
@@ -269,6 +270,7 @@ enum dc_wr_action {
     DC_WR_START,
     DC_WR_OWN_REVISIONS,
     DC_WR_OWN_STATE,
+    DC_WR_CREATE_EMPTY_CLAIM,
     DC_WR_DISCARD,          /* Delete the temporary PVCs. */
     DC_WR_REMOVE_FINALIZER, /* Remove our finalizer. */
 };

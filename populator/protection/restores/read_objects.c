@@ -69,7 +69,10 @@ static bool is_needed(const json_t *restore, size_t i, enum dc_kube_kind *ret)
 {
     *ret = reads[i].kind;
     if (is_workload_list(i))
-        return dc_wr_stops_users(restore) && !dc_json_at(restore, "status.phase");
+        return !dc_json_at(restore, "status.phase") &&
+               (dc_json_at(restore, "spec.move")
+                    ? dc_wr_stops_users(restore)
+                    : dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim"));
     if (*ret == DC_KUBE_CLONE || *ret == DC_KUBE_IMPORT)
         return *ret == dc_wr_get_source_kind(restore);
     if (*ret == DC_KUBE_VOLUMEEXPORT)
@@ -273,7 +276,9 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
     read_network_objects(out, restore, related);
     json_array_foreach (claims, i, each)
         if (dc_json_strings_contain(used, dc_name(each)) ||
-            dc_json_find(taken, "claimName", dc_name(each)))
+            dc_json_find(taken, "claimName", dc_name(each)) ||
+            dc_json_find(dc_json_at(related->snapshot, "status.excludedVolumes"), "name",
+                         dc_name(each)))
             read_volume(out, related, dc_json_str(each, "spec.volumeName"));
     json_array_foreach (taken, i, each)
         read_volume(out, related, dc_json_str(each, "volumeName"));

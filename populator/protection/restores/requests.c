@@ -3,6 +3,7 @@
 #include "restores/restores.h"
 
 #include "restores/definition.h"
+#include "restores/empty_claims.h"
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
 #include "runtime/storage/destroy.h"
@@ -258,6 +259,9 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
         dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, build_deletion_evidence(s->restore));
     else if (plan->action == DC_WR_LABEL_STATE)
         label_state_pvcs(out, s);
+    else if (plan->action == DC_WR_CREATE_EMPTY_CLAIM)
+        dc_create_claim(s->view, NULL,
+                        dc_wr_build_missing_empty_claim(s->restore, s->related->claims), out);
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
             add_volume_requests(out, s, i, plan);

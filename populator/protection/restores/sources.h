@@ -29,7 +29,7 @@ struct dc_wr_findings {
     const json_t *volumes;
     /* Arrays of all such objects. If one is NULL, the checks that need it are skipped. */
     const json_t *classes, *nodes, *csi_nodes, *csi_drivers;
-    /* All workloads in the namespace. They are read only if dc_wr_stops_users(). */
+    /* All workloads in the namespace. They are read only if the target is PVCs. */
     const json_t *stateful_sets, *deployments;
     /* All such objects in the namespace. They are read only if the workload is missing. */
     const json_t *services, *network_policies;

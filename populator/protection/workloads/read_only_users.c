@@ -15,6 +15,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/reconciler.h"
 #include "runtime/names.h"
+#include "runtime/storage/storage_class.h"
 #include "workloads/workload.h"
 
 /* The values of "keepsReaders". */

@@ -7,6 +7,7 @@
 #include "lib/scene_server.h"
 #include "lib/test.h"
 #include "restores/backup.h"
+#include "schedules/pvc_outcome.h"
 
 #define NAME "db-20270102-030405"
 #define CLAIM(name)                                                   \
@@ -75,6 +76,10 @@ static void describe_volumes(struct scene *s)
         scene_add(s, dc_json_at(volume, "originalName"), "from=%s",
                   dc_json_str(volume, "originalName"));
     }
+    json_array_foreach (json_object_get(status, "unchanged"), i, volume)
+        scene_add(s, true, "%s=%s", dc_json_str(volume, "reason"), dc_json_str(volume, "name"));
+    json_array_foreach (json_object_get(status, "withoutData"), i, volume)
+        scene_add(s, true, "empty=%s", dc_json_str(volume, "name"));
     scene_add(s, dc_json_at(status, "workload") && !dc_json_at(status, "targetUID"),
               "workload=%s", dc_json_str(status, "workload.metadata.name"));
     assert_true(!status || dc_json_text_is(status, "dataTime", "2027-01-02T03:04:05Z"));
@@ -119,6 +124,7 @@ SCENE_TEST(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes);
 #define TEN(text)    text text text text text text text text text text
 #define LONG_CLAIM   CLAIM(TEN(TEN("xx")))
 #define OF_NAMESPACE LISTED "workload=null "
+#define UNBOUND      LISTED "unboundVolumes=[" CLAIM("new") "," CLAIM("next") "] "
 #define TEMPLATES                       \
     "db.spec.template.spec.volumes=[] " \
     "db.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}] "
@@ -151,6 +157,13 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
     {"there is no workload to create", OF_NAMESPACE "db=null says='only PVCs'",
      "TargetNotFound"},
     {"PVCs need no workload", OF_NAMESPACE PVCS, "replace=data create=logs"},
+    {"the advice leaves out an excluded PVC",
+     PARTIAL "data#" DC_LABEL_EXCLUDE "=true says='add: --pvc logs'", "ClaimNotInSnapshot"},
+    {"some PVCs had no volume", UNBOUND OF_NAMESPACE PVCS,
+     "replace=data create=logs empty=new empty=next"},
+    {"the target uses one of them",
+     UNBOUND OF_NAMESPACE "db.spec.template.spec.volumes.1=" USES("next"),
+     "replace=data empty=next"},
 };
 
 SCENE_TEST(the_backup_decides_which_volumes_there_are, FROM_BACKUP, describe_volumes);

@@ -121,6 +121,7 @@ static struct dc_wr_observed make_facts(const char *facts)
                      : IS("unowned-revision") ? DC_WR_REVISIONS_UNOWNED
                                               : DC_WR_REVISIONS_DONE,
         .vm = {IS("old-state"), IS("unowned-state"), IS("no-dv")},
+        .lacks_empty_claim = IS("lacks-empty"),
         .drops_staged_template = IS("staged"),
         .warning = IS("warning") ? "warning" : NULL,
         .missing = TEXT("secret"),
@@ -177,6 +178,7 @@ static bool check_row(const struct row *row)
         [DC_WR_START] = " start",
         [DC_WR_OWN_REVISIONS] = " own-revisions",
         [DC_WR_OWN_STATE] = " own-state",
+        [DC_WR_CREATE_EMPTY_CLAIM] = " create-empty",
         [DC_WR_DISCARD] = " discard",
         [DC_WR_REMOVE_FINALIZER] = " release",
     };
@@ -408,6 +410,8 @@ TEST(success_needs_every_volume_and_the_workload)
         {"d", "replacing stopped ran", "Definition start stopped", "workload"},
         {"d", "replacing stopped unowned-revision", "Definition own-revisions", "workload"},
         {"d", "replacing unowned-state", "Definition own-state", "workload"},
+        {"d", "replacing lacks-empty", "Definition create-empty", "no volume"},
+        {"d", "replacing stopped ran lacks-empty", "Definition start stopped", "workload"},
         {"d", "succeeded", "Same release", "same"},
         {"d", "succeeded no-finalizer", "Same", "same"},
     };

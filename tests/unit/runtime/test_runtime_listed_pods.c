@@ -59,15 +59,29 @@ TEST(pods_without_a_pvc_are_skipped)
     "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'c','readOnly':" read_only \
     "}}]"
 
+#define READ_ONLY ",'readOnlyClaims':['c']"
+
+TEST(a_pod_lists_the_pvcs_that_no_container_can_write_to)
+{
+#define MOUNT(read_only) "[{'name':'a','volumeMounts':[{'name':'v','readOnly':" read_only "}]}]"
+#define WITH(more)       "{'spec':{" CLAIM("false") more "}}"
+    expect_pod(&dc_all_pods, WITH(",'containers':" MOUNT("true")),
+               WITH(",'containers':[{'name':'a'}]" READ_ONLY));
+    expect_pod(&dc_all_pods,
+               WITH(",'containers':" MOUNT("true") ",'ephemeralContainers':" MOUNT("false")),
+               WITH(",'containers':[{'name':'a'}],'ephemeralContainers':[]"));
+}
+
 TEST(only_a_pod_that_cannot_write_is_a_reader)
 {
     static const char *const others[] = {
         READER("decant-reader-1", "decant-reader", CLAIM("false")),
-        READER("decant-reader-1", "web", CLAIM("true")),
-        READER("web", "decant-reader", CLAIM("true"))};
+        READER("decant-reader-1", "web", CLAIM("true") READ_ONLY),
+        READER("web", "decant-reader", CLAIM("true") READ_ONLY)};
 
-    expect_pod(&dc_pods_with_claims, READER("decant-reader-1", "decant-reader", CLAIM("true")),
-               READER("decant-reader-1", "decant-reader", CLAIM("true") ",'isReader':true"));
+    expect_pod(
+        &dc_pods_with_claims, READER("decant-reader-1", "decant-reader", CLAIM("true")),
+        READER("decant-reader-1", "decant-reader", CLAIM("true") ",'isReader':true" READ_ONLY));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         expect_pod(&dc_pods_with_claims, others[i], others[i]);
 }

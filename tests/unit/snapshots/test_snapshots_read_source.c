@@ -135,6 +135,11 @@ SCENE_TEST(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot);
 
 static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
     {"both kinds use the PVC", WORKLOAD("set", "StatefulSet"), "data stops=set stops=db"},
+    {"one of them only reads",
+     WORKLOAD(
+         "set",
+         "StatefulSet") "set.spec.template.spec.volumes.0.persistentVolumeClaim.readOnly=true",
+     "data stops=db"},
     {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
     {"the PVC has no PV to read", WORKLOAD("set", "StatefulSet") "data.spec={}",
      "data stops=set stops=db"},

@@ -24,6 +24,7 @@
 #include "cli/protect/backups/recovered_vm.h"
 #include "cli/protect/backups/rewrite_manifests.h"
 #include "cli/protect/backups/storage_classes.h"
+#include "cli/protect/backups/unchanged_claims.h"
 #include "cli/protect/operation.h"
 #include "copy/report.h"
 #include "kube/object.h"
@@ -694,6 +695,7 @@ static int run_creation(struct creation *c, struct dc_err *err)
     if (cli_session_open(&c->session, cluster, err) != 0)
         return -1;
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
+    backups_drop_unchanged_claims(&c->session, c->objects->documents);
     backups_annotate_unused(c->objects->documents);
     if (read_workload(c, err) != 0 ||
         backups_choose_instance_types(&c->session, c->objects->documents, err) != 0 ||

@@ -66,5 +66,13 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
         cli_notify(s, "that data is from a rolling snapshot: " DC_ROLLING_TEXT);
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         print_volume(s, volume);
+    json_array_foreach (json_object_get(status, "withoutData"), i, volume)
+        if (json_object_get(volume, "claim"))
+            cli_notify(s, "PVC %s had no volume, and will be created without data",
+                       dc_json_text_or_empty(volume, "name"));
+    json_array_foreach (json_object_get(status, "unchanged"), i, volume)
+        cli_notify(s, "PVC %s stays unchanged, because %s",
+                   dc_json_text_or_empty(volume, "name"),
+                   dc_json_text_or_empty(volume, "message"));
     print_workload(s, status);
 }

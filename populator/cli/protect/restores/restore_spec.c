@@ -248,6 +248,8 @@ static bool select_all_claims(json_t *spec, const json_t *snapshot)
             return false;
     if (!dc_json_at(spec, "target.name") && !dc_json_at(spec, "allowMixed"))
         (void)dc_json_put(spec, "allowMixed", json_false());
+    if (!dc_json_at(spec, "target.name") && !dc_json_at(snapshot, "spec.undo"))
+        (void)dc_json_put(spec, "skipExcluded", json_true());
     return true;
 }
 

@@ -8,7 +8,9 @@
 #include <inttypes.h>
 
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "base/text/text_list.h"
+#include "cli/common/wait.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
 
