@@ -51,16 +51,16 @@ spec:
       expression: params.status.copy.?workloads.orValue([]).filter(w, w.uid == oldObject.metadata.uid)
     - {name: keepsClaims, expression: "true"}
     - {name: reservesNames, expression: "false"}
-    - {name: containers, expression: "object.spec.containers + object.spec.?initContainers.orValue([])"}
+    - {name: containerLists, expression: "[object.spec.containers, object.spec.?initContainers.orValue([])]"}
     # Unless the volume itself is read-only, the kubelet applies fsGroup to it, and creates a missing subPath.
     - name: readOnly
       expression: >-
         object.spec.volumes.filter(v, v.?persistentVolumeClaim.?readOnly.orValue(false) ||
         !object.spec.?securityContext.?fsGroup.hasValue() &&
-        variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m, m.name == v.name)) &&
-        variables.containers.all(c, !c.?volumeDevices.orValue([]).exists(d, d.name == v.name) &&
+        variables.containerLists.exists(l, l.exists(c, c.?volumeMounts.orValue([]).exists(m, m.name == v.name))) &&
+        variables.containerLists.all(l, l.all(c, !c.?volumeDevices.orValue([]).exists(d, d.name == v.name) &&
         c.?volumeMounts.orValue([]).all(m, m.name != v.name ||
-        m.?readOnly.orValue(false) && !has(m.subPath) && !has(m.subPathExpr)))).map(v, v.name)
+        m.?readOnly.orValue(false) && !has(m.subPath) && !has(m.subPathExpr))))).map(v, v.name)
     - name: holder
       expression: >-
         "WorkloadSnapshot " + params.metadata.name + " is copying a PVC"

@@ -158,11 +158,12 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
      "TargetNotFound"},
     {"PVCs need no workload", OF_NAMESPACE PVCS, "replace=data create=logs"},
     {"the advice leaves out an excluded PVC",
-     PARTIAL "data#" DC_LABEL_EXCLUDE "=true says='add: --pvc logs'", "ClaimNotInSnapshot"},
+     PARTIAL "data#" DC_LABEL_EXCLUDE "='true' says='add: --pvc logs'", "ClaimNotInSnapshot"},
     {"some PVCs had no volume", UNBOUND OF_NAMESPACE PVCS,
      "replace=data create=logs empty=new empty=next"},
     {"the target uses one of them",
-     UNBOUND OF_NAMESPACE "db.spec.template.spec.volumes.1=" USES("next"),
+     UNBOUND OF_NAMESPACE
+     "db.spec.template.spec.volumes.1.persistentVolumeClaim.claimName=next",
      "replace=data empty=next"},
 };
 

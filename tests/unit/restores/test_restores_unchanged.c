@@ -18,7 +18,7 @@
     "snapshot.status.volumes=[" TAKEN("data") "," TAKEN("logs") "] "
 #define STATIC(mode) "old.metadata.annotations=null old.spec.accessModes=['" mode "'] "
 #define SHARED   STATIC("ReadWriteMany")
-#define LABELLED "data#" DC_LABEL_EXCLUDE "=true "
+#define LABELLED "data#" DC_LABEL_EXCLUDE "='true' "
 #define CHOSEN   "r.spec.claimNames=['data','logs'] "
 #define NAMED(name) "snapshot.status.volumes.1.claimName=" name " "
 #define SCRATCH  "spec.volumes=[{'name':'tmp'},{'name':'tmp','ephemeral':{'volumeClaimTemplate':{}}}] "

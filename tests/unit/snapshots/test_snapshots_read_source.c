@@ -138,7 +138,8 @@ static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
     {"one of them only reads",
      WORKLOAD(
          "set",
-         "StatefulSet") "set.spec.template.spec.volumes.0.persistentVolumeClaim.readOnly=true",
+         "StatefulSet") "set.spec.template.spec.volumes.0.persistentVolumeClaim.readOnly=true "
+                        "data.spec.accessModes=['ReadWriteMany']",
      "data stops=db"},
     {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
     {"the PVC has no PV to read", WORKLOAD("set", "StatefulSet") "data.spec={}",

@@ -84,8 +84,9 @@ static const struct scene_case only_writers_stop[] = {
     {"no writer has appeared", UNWRITTEN READS("pod"), "proceed"},
     {"one has", UNWRITTEN, "proceed is_outdated remove=pod"},
     {"it uses the second PVC",
-     UNWRITTEN READS("pod") "op.status.volumes.1={'claimName':'logs','keepsReaders':'"
-                            "IfUnwritten'} " REPLICA("z", "logs"),
+     UNWRITTEN READS("pod") "op.status.volumes.1.claimName=logs "
+                            "op.status.volumes.1.keepsReaders=IfUnwritten " REPLICA("z",
+                                                                                    "logs"),
      "proceed is_outdated remove=z"},
     {"the stop has begun", UNWRITTEN STOPPING, "proceed remove=pod"},
     {"a group has been captured", UNWRITTEN TWO_GROUPS "op.status.copy.group=1", "proceed"},
@@ -128,10 +129,11 @@ static const struct scene_case a_workload_that_only_reads_is_not_recorded[] = {
     {"it gets the device", TEMPLATE "containers=[{'volumeDevices':[{'name':'v'}]}]",
      "db groups=1"},
     {"it has the PVC twice",
-     READ_ONLY TEMPLATE "volumes.1={'name':'w','persistentVolumeClaim':{'claimName':'data'}}",
+     READ_ONLY TEMPLATE "volumes.1.name=w " TEMPLATE
+                        "volumes.1.persistentVolumeClaim.claimName=data",
      "db groups=1"},
-    {"it has an ephemeral volume", READ_ONLY TEMPLATE "volumes.1={'name':'w','ephemeral':{}}",
-     "groups=1"},
+    {"it has an ephemeral volume",
+     READ_ONLY TEMPLATE "volumes.1.name=w " TEMPLATE "volumes.1.ephemeral={}", "groups=1"},
     {"the node of a writer counts", READ_ONLY POD("z", "data"), "node groups=1"},
     {"that of a reader does not", READ_ONLY NOTEBOOK, "groups=1"},
     {"replicas that write to one PVC stop together", REPLICAS, "db groups=1"},
