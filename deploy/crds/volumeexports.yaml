@@ -662,6 +662,7 @@ spec:
                           Set if the backup cannot be read. KeyMissing: its key is not in the Secret. Archived: its
                           objects must first be restored from archive storage. Refused: the store denies access to
                           them. Newer: a later version of Decant wrote it, so it and all earlier backups are kept.
+                      liveFiles: {type: boolean, description: True if the files were read while they were in use.}
                       lastVerified:
                         type: boolean
                         description: True if the backup is kept only until a drill has restored a later one.
@@ -790,6 +791,8 @@ spec:
                       volume: {type: string, maxLength: 253, description: Name of the volume.}
                       copyName: {type: string, maxLength: 253, description: The PVC into which the WorkloadSnapshot has copied the volume.}
                       copyUID: {type: string, maxLength: 64, description: UID of that PVC.}
+                      liveUID: {type: string, maxLength: 64, description: UID of the PVC that a live backup reads.}
+                      prepared: {type: boolean, description: True while a live backup waits only for its pre-hooks.}
                       id: {type: string, maxLength: 128, description: ID of the export on the agent.}
                       node: {type: string, maxLength: 253, description: Node that serves the volume.}
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}

@@ -257,6 +257,7 @@ spec:
                   description: >-
                     The PVCs that a move leaves alone because an earlier one has moved them to the same destination.
                     The undo snapshot of that move keeps their old volumes.
+                sourceLiveFiles: {type: boolean, description: True if the files of the snapshot or backup were read while they were in use.}
                 sourceRolling: {type: boolean, description: True if the snapshot or backup captured the restored volumes one replica at a time.}
                 sourceLosses:
                   type: array

@@ -70,7 +70,7 @@ decant_feature(PROTECTION decant_cli
         protect/restores/restore_spec.c
         protect/schedules/backup_now.c protect/schedules/change_schedule.c
         protect/schedules/expiring_snapshots.c protect/schedules/hold.c
-        protect/schedules/kept_settings.c protect/schedules/schedule.c
+        protect/schedules/kept_settings.c protect/schedules/live_option.c protect/schedules/schedule.c
         protect/schedules/schedule_options.c
         protect/snapshots/list_snapshots.c protect/snapshots/snapshot.c protect/snapshots/snapshot_spec.c
         status/list_protection.c

@@ -197,7 +197,15 @@ OPTION(related, include, LIST, "include", "KINDS",
 OPTION(unrelated, exclude, LIST, "exclude", "KINDS", "Do not back up these kinds of objects.");
 OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
        "Stop the pods or the VM that write to the PVCs, copy the volumes locally, and let them "
-       "start again. Required for storage without CSI snapshots, such as local-path.");
+       "start again. For storage without CSI snapshots, such as local-path.");
+OPTION(
+    live, live, FLAG, "live", NULL,
+    "Read the files while the pods run, without a snapshot or a copy. Each file is stored as "
+    "one version, but the backup is not crash-consistent. Not for Block volumes, VMs or "
+    "ReadWriteOncePod.");
+OPTION(
+    no_live, no_live, FLAG, "no-live", NULL,
+    "End the live backups of a schedule that was set up with --live, and take CSI snapshots.");
 OPTION(no_stop, no_stop, FLAG, "no-stop", NULL,
        "End the stops of a schedule that was set up with --stop, and take CSI snapshots while "
        "the workload runs.");
@@ -433,18 +441,18 @@ static const struct command {
           .help = "For a new schedule: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, "
                   "pvc/NAME, or namespace/NAME for all PVCs. To change a schedule, only its "
                   "name."),
-     .options = {&cron,          &time_zone,  &to_bucket,   &secret,
-                 &ca_config_map, &key_secret, &keep,        &cli_option_yes,
-                 &related,       &unrelated,  &accept_loss, STOPPING,
-                 &no_stop,       &suspend,    &resume,      &remove_schedule,
-                 &name,          &dry_run,    STARTING,     NAMESPACED}},
+     .options = {&cron,        &time_zone, &to_bucket,       &secret,  &ca_config_map,
+                 &key_secret,  &keep,      &cli_option_yes,  &related, &unrelated,
+                 &accept_loss, STOPPING,   &no_stop,         &live,    &no_live,
+                 &suspend,     &resume,    &remove_schedule, &name,    &dry_run,
+                 STARTING,     NAMESPACED}},
     {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
      WORD(object, "WHAT",
           .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "
                   "namespace/NAME for all PVCs, or the name of a schedule."),
      .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &cli_option_yes,
-                 &related, &unrelated, &backup_again, &accept_loss, STOPPING, &name, &dry_run,
-                 WAITING, NAMESPACED}},
+                 &related, &unrelated, &backup_again, &accept_loss, STOPPING, &live, &name,
+                 &dry_run, WAITING, NAMESPACED}},
     {"decant hold", "Keep one snapshot or backup beyond its retention.", cli_hold,
      WORD(object, "TYPE/NAME",
           .help = "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains "

@@ -54,7 +54,7 @@ struct cli_settings {
     struct dc_opt_list include, exclude;
     const char *source_ns;                     /* --source-namespace. */
     const char *cron, *time_zone, *key_secret; /* Options of decant schedule. */
-    bool suspend, resume, remove, no_stop;
+    bool suspend, resume, remove, no_stop, live, no_live;
     uint64_t keep; /* Number of backups that a schedule keeps, or 0 if not given. */
     struct dc_opt_list accepted_losses; /* --accept-loss. */
     bool yes;                           /* Do not ask before backups are deleted. */

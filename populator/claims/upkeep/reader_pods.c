@@ -331,7 +331,8 @@ static void reconcile_reader(struct dc_view *view, const json_t *object, void *s
 
     if (dc_json_is_deleting(r.pod))
         return;
-    if (r.pod && (!is_wanted || !dc_reader_is_requested(r.pod, &r.request))) {
+    if (r.pod && (!is_wanted || !dc_reader_is_requested(r.pod, &r.request) ||
+                  dc_reader_holds_volume_back(view, r.pod, r.claim))) {
         dc_delete(out, DC_KUBE_POD, r.pod);
     } else if (!is_wanted) {
         out->forget = !object;

@@ -19,6 +19,7 @@
 #include "kube/object.h"
 #include "runtime/move_names.h"
 #include "runtime/progress_state.h"
+#include "schedules/live_backup.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
 #include "workloads/groups.h"
@@ -164,7 +165,7 @@ void cli_report_losses(const struct cli_session *s, const char *name, const json
             "to take a snapshot that accepts that, run: kubectl decant snapshot %s/%s%s%s "
             "--accept-loss %s %s",
             source ? dc_json_text_or_empty(snapshot, "spec.source.kind") : "namespace",
-            source ? source : s->ns, dc_json_at(snapshot, "spec.copy") ? " --stop" : "",
+            source ? source : s->ns, dc_snapshot_stops_pods(snapshot) ? " --stop" : "",
             dc_json_bool(snapshot, "spec.copy.rolling") ? " --rolling" : "",
             dc_losses_format(
                 losses | dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")),

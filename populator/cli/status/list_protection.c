@@ -13,6 +13,7 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "schedules/backup_coverage.h"
+#include "schedules/live_backup.h"
 #include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 
@@ -39,13 +40,15 @@ static json_t *format_age(int64_t time_s, int64_t now_s, const char *suffix)
 
 static json_t *make_item(const json_t *claim, const struct dc_coverage *c)
 {
-    return json_pack(
-        "{ss ss ss ss? ss? so so so sb so ss? so*}", "namespace", dc_namespace(claim), "name",
-        dc_name(claim), "state", dc_coverage_name(c->state), "export", c->export, "last_backup",
-        c->backup, "last_backup_time", format_time(c->backup_s), "backup_deadline",
-        format_time(c->deadline_s), "last_drill_time", format_time(c->drill_s), "drill_overdue",
-        c->is_drill_overdue, "last_backup_capture_time", format_time(c->capture_s),
-        "read_error", c->read_error, "losses", dc_losses_to_json(c->losses));
+    return json_pack("{ss ss ss ss? ss? so so so sb so ss? so* so*}", "namespace",
+                     dc_namespace(claim), "name", dc_name(claim), "state",
+                     dc_coverage_name(c->state), "export", c->export, "last_backup", c->backup,
+                     "last_backup_time", format_time(c->backup_s), "backup_deadline",
+                     format_time(c->deadline_s), "last_drill_time", format_time(c->drill_s),
+                     "drill_overdue", c->is_drill_overdue, "last_backup_capture_time",
+                     format_time(c->capture_s), "read_error", c->read_error, "losses",
+                     dc_losses_to_json(c->losses), "live_files",
+                     c->has_live_files ? json_true() : NULL);
 }
 
 static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
@@ -60,6 +63,8 @@ static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
         return json_sprintf(
             "its latest backup can be restored, but does not count because of %s",
             dc_losses_format(c->losses, losses));
+    if (c->has_live_files)
+        return json_string("in its last backup, " DC_LIVE_TEXT);
     return json_string(
         was_recreated ? "it was restored, moved or recreated after the last backup" : "");
 }

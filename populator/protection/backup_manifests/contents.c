@@ -109,13 +109,15 @@ static bool add_missing_volumes(json_t *contents, const char *manifests)
 }
 
 /* Each PVC records the indications of its snapshot. */
-static void add_rolling(json_t *contents, const json_t *volumes)
+static void add_indications(json_t *contents, const json_t *volumes)
 {
     dc_autojson json_t *original =
         dc_recovery_original(json_object_get(json_array_get(volumes, 0), "claim"));
 
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
         (void)dc_json_put(contents, "rolling", json_true());
+    if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_LIVE_FILES))
+        (void)dc_json_put(contents, "liveFiles", json_true());
 }
 
 int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err *err)
@@ -127,7 +129,7 @@ int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err
     if (dc_recovery_parse_manifests(manifests, strlen(manifests), &documents, err) != 0 ||
         dc_recovery_find_volumes(documents, &volumes, err) != 0)
         return -1;
-    add_rolling(contents, volumes);
+    add_indications(contents, volumes);
     json_array_foreach (volumes, i, volume)
         (void)dc_json_append(contents, "volumes",
                              describe_volume(json_object_get(volume, "claim")));

@@ -204,6 +204,9 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
     if (dc_json_bool(contents, "rolling"))
         (void)dc_json_append(status, "sourceIndications",
                              json_pack("{ss}", "indication", DC_INDICATION_ROLLING));
+    if (dc_json_bool(contents, "liveFiles"))
+        (void)dc_json_append(status, "sourceIndications",
+                             json_pack("{ss}", "indication", DC_INDICATION_LIVE_FILES));
     json_t *metadata = json_pack("{ss}", "uid", dc_uid(restore));
     json_t *spec = json_pack("{s{sO* sO*}}", "source", "kind", dc_json_at(workload, "kind"),
                              "name", dc_json_at(workload, "metadata.name"));

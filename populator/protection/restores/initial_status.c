@@ -629,7 +629,7 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     record_moved_fields(status, f);
     dc_wr_add_snapshot_loss(status, f);
     record_source_losses(status, restore, f);
-    dc_wr_add_rolling_notice(status, f);
+    dc_wr_add_consistency_notices(status, f);
     return dc_steal(status);
 }
 

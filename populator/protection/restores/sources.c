@@ -221,10 +221,13 @@ void dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
     }
 }
 
-void dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f)
+void dc_wr_add_consistency_notices(json_t *status, const struct dc_wr_findings *f)
 {
+    const json_t *indications = dc_json_at(f->snapshot, "status.sourceIndications");
+
+    if (dc_json_find(indications, "indication", DC_INDICATION_LIVE_FILES))
+        (void)dc_json_put(status, "sourceLiveFiles", json_true());
     if (json_array_size(json_object_get(status, "volumes")) >= 2 &&
-        dc_json_find(dc_json_at(f->snapshot, "status.sourceIndications"), "indication",
-                     DC_INDICATION_ROLLING))
+        dc_json_find(indications, "indication", DC_INDICATION_ROLLING))
         (void)dc_json_put(status, "sourceRolling", json_true());
 }

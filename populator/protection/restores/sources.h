@@ -81,8 +81,8 @@ bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const js
                                  const json_t *old, const json_t *pv);
 /* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */
 void dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
-/* Sets status.sourceRolling if the restored volumes may be from different stops. */
-void dc_wr_add_rolling_notice(json_t *status, const struct dc_wr_findings *f);
+/* Sets status.sourceRolling and sourceLiveFiles if the data may be from different moments. */
+void dc_wr_add_consistency_notices(json_t *status, const struct dc_wr_findings *f);
 
 /* --- final_pvc.c: the PVC that gets the new volume --- */
 

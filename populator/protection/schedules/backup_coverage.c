@@ -12,6 +12,7 @@
 #include "kube/object.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/live_backup.h"
 #include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 
@@ -69,13 +70,13 @@ static void index_scheduled_backup(json_t *index, const json_t *export, const js
     const json_int_t drill_s =
         DC_MAX(dc_time_s(entry, "restoreTime"), dc_time_s(schedule, "status.lastRestoreTime"));
     dc_autojson json_t *backup = json_pack(
-        "{ss ss* sI ss* ss* sb sI ss* ss* sO*}", "export", dc_name(export), "name",
+        "{ss ss* sI ss* ss* sb sI ss* ss* sO* sb}", "export", dc_name(export), "name",
         dc_json_str(entry, "name"), "captured", (json_int_t)get_scheduled_capture_time(entry),
         "readError", dc_json_str(export, "status.readError"), "completionTime",
         dc_json_str(entry, "completionTime"), "damaged", is_damaged, "drill", drill_s,
         "deadline", dc_json_str(schedule, "status.backupDeadline"), "drillDeadline",
         dc_json_str(schedule, "status.drill.deadline"), "losses",
-        json_object_get(entry, "losses"));
+        json_object_get(entry, "losses"), "live", dc_json_bool(entry, "liveFiles"));
 
     json_array_foreach (json_object_get(entry, "lastCopyOf"), i, name)
         add_backup(index, export, json_string_value(name), backup);
@@ -102,10 +103,10 @@ static bool omits_files(const json_t *export)
 static void index_single_backup(json_t *index, const json_t *export, const json_t *source)
 {
     dc_autojson json_t *backup =
-        json_pack("{ss ss sI ss sO*}", "export", dc_name(export), "name", dc_name(export),
+        json_pack("{ss ss sI ss sO* sb}", "export", dc_name(export), "name", dc_name(export),
                   "captured", (json_int_t)get_capture_time(export, source), "completionTime",
                   dc_json_str(export, "status.push.completionTime"), "losses",
-                  dc_json_at(export, "status.push.losses"));
+                  dc_json_at(export, "status.push.losses"), "live", dc_export_is_live(export));
     const json_t *volume;
     size_t i;
 
@@ -179,6 +180,7 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
         if (!dc_json_bool(backup, "damaged") && !json_object_get(backup, "losses") &&
             dc_time_s(backup, "completionTime") > c.backup_s) {
             c.backup = dc_json_str(backup, "name");
+            c.has_live_files = dc_json_bool(backup, "live");
             c.capture_s = dc_json_int(backup, "captured");
             c.backup_s = dc_time_s(backup, "completionTime");
         }

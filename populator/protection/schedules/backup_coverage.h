@@ -32,6 +32,7 @@ struct dc_coverage {
     int64_t capture_s;  /* When its data was captured. */
     int64_t backup_s;   /* When its upload finished. */
     int64_t drill_s;
+    bool has_live_files; /* That backup has the indication LiveFiles. */
     bool is_drill_overdue;
     bool has_earlier_backups; /* An earlier PVC with the same name was backed up. */
 };

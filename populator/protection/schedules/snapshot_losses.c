@@ -68,13 +68,19 @@ const char *dc_list_indications(const json_t *status, const char *added,
     return ret;
 }
 
+unsigned dc_get_accepted_losses(const json_t *spec)
+{
+    return dc_losses_from_json(json_object_get(spec, "acceptedLosses")) |
+           (dc_json_text_is(spec, "copy.consistency", "Live") ? DC_LOSS_LIVE_FILES : 0);
+}
+
 unsigned dc_snapshot_judge(const json_t *spec, const json_t *status, const char *added)
 {
     char indications[DC_INDICATIONS_TEXT];
 
-    return dc_losses_judge(&(struct dc_copy_facts){
-        .indications = dc_list_indications(status, added, indications),
-        .accepted = dc_losses_from_json(json_object_get(spec, "acceptedLosses"))});
+    return dc_losses_judge(
+        &(struct dc_copy_facts){.indications = dc_list_indications(status, added, indications),
+                                .accepted = dc_get_accepted_losses(spec)});
 }
 
 unsigned dc_snapshot_losses(const json_t *snapshot)

@@ -17,6 +17,9 @@ unsigned dc_losses_from_json(const json_t *names);
 /* Returns a new list such as status.losses, or NULL if there are no losses. */
 json_t *dc_losses_to_json(unsigned losses);
 
+/* Returns the losses that a snapshot's spec accepts. Asking for a live backup accepts one. */
+unsigned dc_get_accepted_losses(const json_t *spec);
+
 #define DC_INDICATIONS_TEXT 400
 /*
  * Writes the indications of a snapshot's status as a backup records them, separated by commas.

@@ -6,5 +6,6 @@ decant_library(snapshots CONVERSION
         uncaptured_pvcs.c volume_plan.c
         copies/copy_requests.c copies/copy_state.c copies/destination_check.c copies/record_workloads.c
         copies/stop.c copies/stop_plan.c
+        live/live_exports.c live/live_plan.c live/live_status.c
     LINK decant_base decant_web decant_net decant_chain decant_kube decant_runtime decant_workloads
         decant_shared)

@@ -21,6 +21,7 @@
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
+#include "snapshots/live/live_status.h"
 #include "snapshots/storage_indications.h"
 #include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
@@ -120,6 +121,8 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 
     if (json_array_size(volumes) < 2)
         return build_unused_group_status("OneVolume", json_string("there is only one volume"));
+    if (dc_snapshot_is_live(snapshot))
+        return build_unused_group_status("Live", json_string("the files are read in place"));
     if (dc_json_at(snapshot, "spec.copy"))
         return build_unused_group_status("Stopped",
                                          json_string("the workload is stopped instead"));
@@ -344,6 +347,8 @@ static void add_pvc(json_t *status, const json_t *snapshot, const char *name,
 
         if (verdict.outcome == DC_PVC_NO_DATA && needs_manifest(claim))
             (void)dc_json_put(item, "claim", dc_ws_record_claim(claim, NULL));
+    } else if (dc_snapshot_is_live(snapshot)) {
+        dc_ws_add_live_volume(status, claim, dc_ws_record_claim(claim, volume), f->pods);
     } else if (copy_problem) {
         dc_ws_add_excluded_volume(status, name, "CopyFailed",
                                   "it cannot be copied: %s. Choose a StorageClass for the copy "
@@ -599,7 +604,7 @@ static void add_hooks_and_indications(json_t *status, const json_t *snapshot,
         dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
     dc_autojson json_t *pods = dc_workload_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
-    if (dc_json_at(snapshot, "spec.copy")) {
+    if (dc_snapshot_stops_pods(snapshot)) {
         if (dc_group_count(status) > 1)
             add_indication(status, DC_INDICATION_ROLLING, json_string(DC_ROLLING_TEXT));
         else
@@ -641,8 +646,9 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot,
     (void)dc_json_put(status, "volumeGroupSnapshot",
                       dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f));
     dc_ws_add_storage_indications(status, f, dc_json_at(snapshot, "spec.copy"));
-    if (dc_json_at(snapshot, "spec.copy") &&
-        !dc_ws_record_workloads(status, snapshot, f, refusal))
+    if ((dc_snapshot_is_live(snapshot) && !dc_ws_begin_live(status, f, refusal)) ||
+        (dc_snapshot_stops_pods(snapshot) &&
+         !dc_ws_record_workloads(status, snapshot, f, refusal)))
         return NULL;
     add_hooks_and_indications(status, snapshot, f);
     add_workload(status, f);

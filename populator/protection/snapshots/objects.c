@@ -135,7 +135,7 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
             build_failed_group_status(json_object_get(status, "volumeGroupSnapshot"), plan)))
         return false;
     if (plan->is_stored)
-        (void)dc_json_put(json_object_get(status, "copy"), "phase", json_string("Stored"));
+        (void)dc_json_put(dc_json_object_at(status, "copy"), "phase", json_string("Stored"));
     if (plan->mark == DC_WS_MARK_NOTHING)
         return true;
     if (plan->mark == DC_WS_MARK_FROZEN) {

@@ -61,7 +61,7 @@ static bool has_begun(const struct dc_ws_observed *o)
     for (size_t i = 0; i < o->n_volumes; i++)
         if (o->volumes[i].exists)
             return true;
-    return false;
+    return o->live.phase > DC_LIVE_PREPARING;
 }
 
 bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o)
@@ -241,7 +241,7 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     bool unknown = dc_ws_is_freeze_unknown(o);
     bool late = f->frozen_s >= f->limit_s || f->ran.post != DC_WS_HOOK_NOT_STARTED;
 
-    if (!f->has_hooks || f->thawed || (!f->frozen && over))
+    if (!f->has_hooks || f->thawed || (!f->frozen && over) || dc_ws_live_delays_hooks(o))
         return;
     if (!f->frozen) {
         plan_start(o, p);
@@ -293,8 +293,11 @@ static void plan_stored(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     p->is_stored = true;
     p->ready = false;
     p->reason = "Stored";
-    (void)snprintf(p->message, sizeof p->message,
-                   "the snapshot is stored as a backup, and its local copies are deleted");
+    (void)snprintf(
+        p->message, sizeof p->message, "%s",
+        o->copy.was_live
+            ? DC_WS_LIVE_STORED_TEXT
+            : "the snapshot is stored as a backup, and its local copies are deleted");
     if (o->copy.phase == DC_WS_COPY_STORED && has_begun(o))
         p->action = DC_WS_DELETE;
 }
@@ -309,7 +312,7 @@ static bool is_group_labelled(const struct dc_ws_group *g)
 
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
-    dc_ws_plan_volumes(o, ret);
+    (o->live.phase != DC_LIVE_NONE ? dc_ws_plan_live : dc_ws_plan_volumes)(o, ret);
     if (o->phase == DC_WS_IN_PROGRESS && o->copy.phase != DC_WS_COPY_NONE)
         plan_capture(o, ret);
     else if (o->phase == DC_WS_IN_PROGRESS)

@@ -16,6 +16,7 @@
 
 #include "snapshots/copies/stop_plan.h"
 #include "snapshots/initial_status.h"
+#include "snapshots/live/live_plan.h"
 #include "snapshots/run_hooks.h"
 
 #define DC_WS_HOOKS_DENIED "Decant is not allowed to run the hooks of the pods"
@@ -90,7 +91,8 @@ struct dc_ws_observed {
     const char *refusal; /* The API server's error for the last request, or "". */
     struct dc_ws_group group;
     struct dc_ws_freeze freeze;
-    /* For a snapshot with spec.copy. */
+    struct dc_ws_live live; /* Zeroed unless a live snapshot is in progress. */
+    /* For a snapshot with status.copy. */
     struct {
         enum dc_ws_copy_phase phase;
         const char *failure; /* The reason for which the snapshot fails, or NULL. */
@@ -98,6 +100,7 @@ struct dc_ws_observed {
         /* The snapshot is in every bucket, and nothing needs its copies. */
         bool is_dispensable;
         bool has_paused_copy;
+        bool was_live; /* The snapshot has never had copies. */
     } copy;
     const char *reason, *message; /* From the current Ready condition. */
 };
@@ -119,6 +122,8 @@ enum dc_ws_action {
     DC_WS_GROUP_NAME,  /* Record the names of the group's VolumeSnapshots. */
     DC_WS_PROVISION,   /* Create the missing copies, which start paused. */
     DC_WS_RESUME,      /* Resume the paused copies. */
+    DC_WS_READ_LIVE,   /* Let the exports read the files. */
+    DC_WS_END_LIVE,    /* Let the exports store the manifests. */
 };
 
 /* How to update the freeze state in the status. */

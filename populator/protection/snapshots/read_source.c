@@ -14,6 +14,7 @@
 
 #include "base/text/text_list.h"
 #include "runtime/frame/listed_pods.h"
+#include "schedules/live_backup.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
 #include "snapshots/loss_policy.h"
@@ -232,7 +233,7 @@ static void follow_pages(const struct dc_view *v, const json_t *snapshot,
 static bool revert_temporary_stop(struct dc_view *v, const json_t *snapshot, json_t *records,
                                   json_t *workload)
 {
-    if (!workload || dc_json_at(snapshot, "spec.copy"))
+    if (!workload || dc_snapshot_stops_pods(snapshot))
         return true;
     dc_add_stop_records(v, records);
     return dc_workload_revert_stop(workload, json_object_get(records, dc_uid(workload)));
@@ -414,7 +415,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
 
     if (is_first)
         check_responses(v->answers, v->n_answers, snapshot, refusal);
-    else if (v->step == DC_WS_READING_VOLUMES && dc_json_at(snapshot, "spec.copy"))
+    else if (v->step == DC_WS_READING_VOLUMES && dc_snapshot_stops_pods(snapshot))
         check_stop_permission(v, snapshot, refusal);
     if (refusal->reason)
         return true;
@@ -439,7 +440,7 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot,
     dc_vm_exclude_undeclared_disks(reads.workload, reads.instance, &found);
     if (is_listing)
         read_volumes(&reads, found.claims, out);
-    if (is_listing && dc_json_at(snapshot, "spec.copy"))
+    if (is_listing && dc_snapshot_stops_pods(snapshot))
         read_for_stop(snapshot, found.claims, out);
     if (out->n_requests > 0)
         *kept = take_reads(&reads);

@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
+#include "schedules/live_backup.h"
 #include "schedules/pvc_outcome.h"
 #include "schedules/scheduled_snapshot.h"
 #include "shared/volumes/upgrade_exception.h"
@@ -300,7 +301,7 @@ static bool should_skip_past_runs(const json_t *schedule)
     const json_t *recorded = dc_json_at(schedule, "status.timing");
     dc_autojson json_t *timing = make_timing(schedule);
     const bool would_stop = recorded && !json_equal(recorded, timing) &&
-                            dc_json_at(schedule, "spec.copy") &&
+                            dc_snapshot_stops_pods(schedule) &&
                             !dc_json_bool(schedule, "spec.suspend");
 
     return !is_manual(schedule) && (would_stop || dc_json_bool(schedule, "status.manual"));

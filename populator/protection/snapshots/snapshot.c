@@ -15,6 +15,7 @@
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
+#include "snapshots/live/live_status.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
@@ -254,6 +255,7 @@ static void observe_copies(struct dc_view *v, const struct snapshot_state *m,
     bool has_copies = false;
 
     o->copy.phase = dc_ws_get_copy_phase(s->snapshot);
+    o->copy.was_live = dc_snapshot_is_live(s->snapshot);
     o->copy.failure =
         m->is_refusal_final ? "CopyFailed" : dc_json_str(s->snapshot, "status.copy.failure");
     (void)snprintf(o->copy.message, sizeof o->copy.message, "%s",
@@ -402,7 +404,11 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot,
     o->message = dc_json_text_or_empty(find_condition(snapshot), "message");
     observe_freeze(snapshot, v->wall_ms, m, &o->freeze);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
-        o->freeze.cut_s = get_seconds_until_last_snapshot(ret, since_ms);
+        o->freeze.cut_s = dc_snapshot_is_live(snapshot)
+                              ? o->freeze.frozen_s
+                              : get_seconds_until_last_snapshot(ret, since_ms);
+    if (dc_get_live_phase(snapshot) != DC_LIVE_NONE)
+        o->live = dc_ws_observe_live(v, snapshot);
     dc_ws_summarize_hooks(m->runs, &o->freeze.ran);
     if (o->freeze.ran.pre == DC_WS_HOOK_DENIED)
         observe_denied_hooks(v, snapshot, &o->freeze);
@@ -421,7 +427,9 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
                       const char *message, struct dc_outcome *out)
 {
     const struct dc_ws_context *c = v->context;
-    const bool is_ready = strcmp(reason, "Ready") == 0;
+    /* A live snapshot is never ready, so it finishes when it is stored. */
+    const bool is_ready =
+        strcmp(reason, dc_snapshot_is_live(snapshot) ? "Stored" : "Ready") == 0;
     const char *warning =
         is_ready ? dc_ws_find_storage_warning(dc_json_at(snapshot, "status")) : NULL;
     const unsigned losses =
@@ -437,15 +445,18 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
         (void)snprintf(longer, sizeof longer, "%s. %s", message, warning);
     if (losses || warning)
         message = longer;
-    dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
+    dc_set_condition(out, v, snapshot, "Ready", strcmp(reason, "Ready") == 0, reason, message);
     if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
-        strcmp(reason, "NotReadyYet") == 0 || strcmp(reason, "Stored") == 0)
+        strcmp(reason, "NotReadyYet") == 0 || (strcmp(reason, "Stored") == 0 && !is_ready))
         return;
     if (strcmp(reason, "InProgress") == 0) {
         dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
         return;
     }
-    dc_add_event(out, is_ready && message != longer ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+    dc_add_event(out,
+                 is_ready && !losses && (!warning || dc_snapshot_is_live(snapshot))
+                     ? DC_KUBE_NORMAL
+                     : DC_KUBE_WARNING,
                  losses     ? "SnapshotDegraded"
                  : is_ready ? "SnapshotReady"
                             : reason,
@@ -544,6 +555,8 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms);
 
     dc_ws_report_pending_thaws(runs, status);
+    if (plan->mark == DC_WS_MARK_NOTHING)
+        dc_ws_record_live_action(status, plan->action, v->now);
     if (plan->action == DC_WS_GROUP_NAME && s->named)
         (void)dc_json_put(status, "volumes", json_deep_copy(s->named));
     for (size_t i = 0; i < s->observed.n_volumes; i++)
@@ -661,6 +674,8 @@ static void apply_action(struct dc_view *v, const struct observation *s,
     case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:
     case DC_WS_GROUP_NAME:
+    case DC_WS_READ_LIVE:
+    case DC_WS_END_LIVE:
     case DC_WS_FREEZE:
     case DC_WS_THAW:
         break;

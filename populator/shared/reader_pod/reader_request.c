@@ -32,9 +32,10 @@ static bool has_annotation(const json_t *anchor, const char *key, const char *te
 
 static json_t *make_request(const struct dc_reader_request *r)
 {
-    return json_pack("{ss ss ss ss sb sb sb}", "namespace", r->ns, "claim", r->claim,
+    return json_pack("{ss ss ss ss sb sb sb ss*}", "namespace", r->ns, "claim", r->claim,
                      "claimUID", r->claim_uid, "transfer", r->transfer_id, "trial", r->is_trial,
-                     "root", r->needs_root, "replaysJournal", r->replays_journal);
+                     "root", r->needs_root, "replaysJournal", r->replays_journal,
+                     "seLinuxLevel", r->selinux_level);
 }
 
 bool dc_reader_get_request(struct dc_view *view, const json_t *anchor,
@@ -47,6 +48,7 @@ bool dc_reader_get_request(struct dc_view *view, const json_t *anchor,
                                    .claim = dc_json_text_or_empty(request, "claim"),
                                    .claim_uid = dc_json_text_or_empty(request, "claimUID"),
                                    .transfer_id = dc_json_text_or_empty(request, "transfer"),
+                                   .selinux_level = dc_json_str(request, "seLinuxLevel"),
                                    .is_trial = dc_json_bool(request, "trial"),
                                    .needs_root = dc_json_bool(request, "root"),
                                    .replays_journal = dc_json_bool(request, "replaysJournal")};

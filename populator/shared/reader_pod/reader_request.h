@@ -17,7 +17,8 @@
 struct dc_reader_request {
     /* The user's PVC. A new PVC of the same name is not read. */
     const char *ns, *claim, *claim_uid;
-    const char *transfer_id; /* The ID of the fill or export that may read. */
+    const char *transfer_id;   /* The ID of the fill or export that may read. */
+    const char *selinux_level; /* That of the pods that use the PVC meanwhile, or NULL. */
     /* Only test that a reader pod can run. It mounts nothing, and is deleted afterwards. */
     bool is_trial;
     /* Read as root, also if the PVC seems to contain only a disk image. */

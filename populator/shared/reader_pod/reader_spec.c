@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "runtime/frame/cached_pod.h"
 #include "runtime/sidecars.h"
 #include "shared/worker_pod/mount_paths.h"
 #include "shared/worker_pod/worker_pod.h"
@@ -107,6 +108,9 @@ static json_t *make_spec(const struct dc_view *view, const struct dc_reader_spec
         "terminationGracePeriodSeconds", 5, "securityContext", "runAsUser", user, "runAsGroup",
         user, "runAsNonRoot", !spec->is_root, "seccompProfile", "type", "RuntimeDefault");
 
+    if (spec->request->selinux_level)
+        (void)dc_json_put(json_object_get(pod, "securityContext"), "seLinuxOptions",
+                          json_pack("{ss}", "level", spec->request->selinux_level));
     for (size_t i = 0; i < DC_LEN(placement); i++)
         dc_copy_member(pod, dc_json_at(spec->template, "template.spec"), placement[i]);
     return pod;
@@ -170,17 +174,50 @@ static bool require_one_of(json_t *pod, const json_t *terms)
     return dc_json_put(required, "nodeSelectorTerms", dc_steal(all));
 }
 
-/* The scheduler does not know that a ReadWriteOnce volume is attached to one node only. */
-static bool join_other_readers(struct dc_view *view, json_t *pod, const json_t *claim)
+static bool is_multi_node(const json_t *claim)
 {
-    const json_t *other = dc_find_pod_mounting_claim(view, dc_namespace(claim), dc_name(claim));
     const json_t *mode;
     size_t i;
 
     json_array_foreach (dc_json_at(claim, "spec.accessModes"), i, mode)
         if (strstr(json_string_value(mode), "Many"))
             return true;
+    return false;
+}
+
+/* Returns a scheduled user of the PVC that is not terminating, preferably on `node`, or NULL. */
+static const json_t *find_staying_user(struct dc_view *view, const json_t *claim,
+                                       const char *node)
+{
+    const json_t *pods =
+        dc_view_find(view, &dc_pods_by_claim, dc_namespace(claim), dc_name(claim));
+    const json_t *pod, *found = NULL;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if (dc_pod_runs(pod) && !dc_json_is_deleting(pod) && !dc_get_reader_anchor(pod) &&
+            (!found || dc_json_text_is(pod, "spec.nodeName", node)))
+            found = pod;
+    return found;
+}
+
+bool dc_reader_holds_volume_back(struct dc_view *view, const json_t *pod, const json_t *claim)
+{
+    const char *node = dc_json_text_or_empty(pod, "spec.nodeName");
+    const json_t *user = find_staying_user(view, claim, node);
+
+    return node[0] && json_array_size(dc_json_at(pod, "spec.claims")) > 0 && user &&
+           !dc_json_text_is(user, "spec.nodeName", node) && !is_multi_node(claim);
+}
+
+/* The scheduler does not know that a ReadWriteOnce volume is attached to one node only. */
+static bool join_other_pods(struct dc_view *view, json_t *pod, const json_t *claim)
+{
+    const json_t *other = find_staying_user(view, claim, "");
+
     if (!other)
+        other = dc_find_pod_mounting_claim(view, dc_namespace(claim), dc_name(claim));
+    if (!other || is_multi_node(claim))
         return true;
     dc_autojson json_t *terms =
         json_pack("[{s[{ss ss s[s]}]}]", "matchFields", "key", "metadata.name", "operator",
@@ -212,5 +249,5 @@ json_t *dc_reader_make_pod(struct dc_view *view, const struct dc_reader_spec *sp
     if (spec->request->is_trial)
         return replace_volume_with_affinity(view, pod, spec->claim) ? dc_steal(pod) : NULL;
     mount_source(dc_find_worker_container(json_object_get(pod, "spec")), spec->claim);
-    return join_other_readers(view, pod, spec->claim) ? dc_steal(pod) : NULL;
+    return join_other_pods(view, pod, spec->claim) ? dc_steal(pod) : NULL;
 }

@@ -20,5 +20,7 @@ struct dc_reader_spec {
  * node's taint is malformed.
  */
 json_t *dc_reader_make_pod(struct dc_view *view, const struct dc_reader_spec *spec);
+/* Whether the reader pod keeps a ReadWriteOnce volume from a user's pod on another node. */
+bool dc_reader_holds_volume_back(struct dc_view *view, const json_t *pod, const json_t *claim);
 /* Returns the name of the TLS Secret that a reader pod mounts, or "". */
 const char *dc_reader_get_secret_name(const json_t *pod);

@@ -37,7 +37,7 @@ struct job {
     const char *handle, *content; /* As of the time when the volume was attached. */
     const char *token;            /* NULL for a push to `url`. */
     const char *url, *base, *key;
-    bool chain;
+    bool chain, is_live;
     bool needs_confirmation, awaits_confirmation;
     int64_t until_s;     /* The end of the lock, or 0. */
     const char *version; /* NULL if unknown. */
@@ -260,6 +260,7 @@ static const char *open_volume(struct job *j, const struct sim_call *call,
                                const Decant__V1alpha1__StartExportRequest *req)
 {
     sim_require(!req->volume != !req->remote, "%s needs either a volume or a reader", j->id);
+    sim_require(!j->is_live || req->remote, "%s is read live without a reader", j->id);
     if (req->volume)
         return sim_open_volume(call->pod, req->volume->volume_handle, NULL);
     const json_t *reader = sim_connect_to_reader(req->remote, j->id, &j->err);
@@ -289,7 +290,9 @@ static void begin_job(struct job *j, const struct sim_call *call,
                       .node = call->node,
                       .ns = sim_text("%.*s", (int)strcspn(req->claim, "/"), req->claim),
                       .generation = req->generation,
-                      .chain = req->action_case == ACTION(CHAIN)};
+                      .is_live = req->action_case == ACTION(LIVE_CHAIN),
+                      .chain = req->action_case == ACTION(CHAIN) ||
+                               req->action_case == ACTION(LIVE_CHAIN)};
     j->handle = open_volume(j, call, req);
     if (j->phase == PHASE(FAILED))
         return;
@@ -347,6 +350,8 @@ static void answer_status(struct sim_call *call, const struct job *j)
         s.version = cast_away_const(j->version ? j->version : "");
         s.token_digest = cast_away_const(j->token ? j->token : "");
         s.content = &content;
+        content.left_out =
+            cast_away_const(sim_bucket_is.left_out ? sim_bucket_is.left_out : "");
     }
     if (j->phase == PHASE(PUSHING) && sim_bucket_is.describing_push)
         sim_bucket_is.describing_push(&s);

@@ -27,6 +27,7 @@ struct sim_bucket {
     bool allows_missing_volumes;
     /* The driver ignores the journal of a volume that a reader pod requests read-only. */
     bool skips_journal;
+    const char *left_out; /* What each export reports as omitted, or NULL. */
     bool has_no_locks;
     bool hides_holds;    /* The credentials do not allow reading legal holds. */
     const char *refused; /* An object that cannot be read, or NULL. */

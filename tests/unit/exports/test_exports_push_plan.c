@@ -63,6 +63,7 @@ static void plan_push(struct scene *s)
     };
     const struct dc_ex_pushing pushing = {.has_credentials = !IS("anonymous"),
                                           .has_reader = IS("readers"),
+                                          .awaits_verdict = IS("frozen"),
                                           .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
                                           .is_workload = IS("workload"),
                                           .needs_prefix = IS("unreserved"),
@@ -125,6 +126,7 @@ TEST(success_needs_an_undisturbed_upload_and_the_manifests)
          "running Pushing end-reader released"},
         {"the reader pod is terminating", UPLOADED "ending=true", "running Pushing released"},
         {"another volume has a reader pod", ALL_UPLOADED "readers=true", "running Pushing"},
+        {"a live snapshot is still frozen", ALL_UPLOADED "frozen=true", "running Pushing"},
         {"stopped before the end", UPLOADED "done=0", "pending Starting start"},
         {"uploaded but not released", "done=1", "running Pushing"},
         {"the manifests are due", ALL_UPLOADED, "running Pushing manifests"},

@@ -88,6 +88,7 @@ static struct dc_ex_observed observe(const struct scene *s)
                                    .read_lock = get_lock(s),
                                    .reader = get_reader(s),
                                    .outdated = IS("written"),
+                                   .awaits_hooks = IS("hooks"),
                                    .failure = TEXT("failure"),
                                    .failure_text = "",
                                    .retry_s = NUMBER("retry"),
@@ -136,6 +137,7 @@ static void plan(struct scene *s)
     scene_add(s, strchr(p.message, '!'), "explained");
     scene_add(s, strstr(p.message, "another export"), "queued");
     SCENE_FLAG(s, p, unknown);
+    SCENE_FLAG(s, p, is_prepared);
     scene_add(s, p.wake_s != DC_EX_NEVER, "wake=%d", (int)p.wake_s);
     assert_int_equal(strstr(p.message, "is waiting for the data") != NULL,
                      o.copy_trouble[0] != '\0');
@@ -150,6 +152,8 @@ TEST(only_an_unused_bound_pvc_is_read)
         {"a missing PVC", "missing=true unbound=true", "node=a stop SourceNotFound"},
         {"an unbound PVC", "unbound=true", "node=a stop SourceNotBound"},
         {"an unsupported PVC", "unsupported=!", "node=a stop Unsupported explained"},
+        {"a live PVC is gone", "missing=true unbound=true unsupported=!",
+         "node=a stop Unsupported explained"},
         {"a pod uses it", "pod=p", "node=a stop SourceInUse"},
         {"a bound copy of a snapshot", "snapshot=s", "node=a READABLE wake=105"},
         {"the copy is being populated", COPY, "node=none Copying wake=700"},
@@ -302,4 +306,15 @@ TEST(agents_read_attached_volumes_only_under_a_lock)
     };
 
     scene_check(BASE, rows, DC_LEN(rows), plan);
+}
+
+TEST(a_live_volume_waits_for_the_hooks_once_its_pods_run)
+{
+    static const struct scene_case rows[] = {
+        {"the reader pod is starting", "r.starting=true", "node=none Starting"},
+        {"it is ready", "", "node=none Starting is_prepared"},
+        {"the hooks have run", "hooks=false", "node=w generation=2 start"},
+    };
+
+    scene_check(BASE NEXT "worker=true reader=true hooks=true ", rows, DC_LEN(rows), plan);
 }

@@ -557,7 +557,7 @@ static void describe_rolling_notice(struct scene *s)
     const struct dc_wr_findings f = {.snapshot = json_object_get(s->objects, "snapshot")};
     dc_autojson json_t *status = json_deep_copy(json_object_get(s->objects, "status"));
 
-    dc_wr_add_rolling_notice(status, &f);
+    dc_wr_add_consistency_notices(status, &f);
     scene_add(s, dc_json_bool(status, "sourceRolling"), "rolling");
 }
 

@@ -31,11 +31,11 @@ static void describe_plan(struct scene *s, const struct dc_ws_plan *p)
     static const char *const actions[] = {
         "",        "begin", "refuse",           "create", "delete",       "add-finalizer",
         "freeze",  "thaw",  "remove-finalizer", "label",  "create-group", "delete-group",
-        "unlabel", "name",  "provision",        "resume"};
+        "unlabel", "name",  "provision",        "resume", "read-live",    "end-live"};
     static const char *const marks[] = {"", "frozen", "thawed", "again", "without"};
-    static const char *const words[] = {"rival", "less time", "file systems",      "solve",
-                                        "guest", "cause",     "hooks are running", "backup",
-                                        "Accept"};
+    static const char *const words[] = {
+        "rival", "less time",         "file systems", "solve",  "guest",
+        "cause", "hooks are running", "backup",       "Accept", "live backup is"};
 
     scene_add(s, p->phase != DC_WS_IN_PROGRESS || strcmp(p->reason, "InProgress") != 0, "%s/%s",
               dc_ws_phase_name(p->phase), p->reason);
@@ -86,10 +86,15 @@ static void plan_snapshot(struct scene *s)
                            TEXT(ignored_text),
                            FLAG(expired),
                            FLAG(pending)}},
+        .live = {.phase = (enum dc_live_phase)dc_json_int(s->objects, "live"),
+                 .exports = {[DC_WS_LIVE_PREPARED] = dc_json_bool(s->objects, "prepared"),
+                             [DC_WS_LIVE_STARTING] = dc_json_bool(s->objects, "starting"),
+                             [DC_WS_LIVE_READ] = dc_json_bool(s->objects, "read")}},
         .copy = {.phase = dc_ws_get_copy_phase(s->objects),
                  .failure = dc_json_str(s->objects, "failure"),
                  .message = "cause",
                  FLAG(is_dispensable),
+                 FLAG(was_live),
                  FLAG(has_paused_copy)},
     };
     struct dc_ws_plan plan;
@@ -228,4 +233,29 @@ TEST(a_stopped_workload_starts_before_the_snapshot_succeeds)
 
     scene_check("phase=InProgress status.copy.phase=Finished ", rows, DC_LEN(rows),
                 plan_snapshot);
+}
+
+#define PREPARING "live=1 "
+#define READING   "live=2 "
+
+TEST(live_files_are_read_between_the_hooks)
+{
+    static const struct scene_case rows[] = {
+        {"the pods are starting", PREPARING "starting=true", ""},
+        {"they are ready", PREPARING "prepared=true", "add-finalizer"},
+        {"the pre hooks are due", FROZEN PREPARING "prepared=true", "freeze"},
+        {"they have run", FROZEN PREPARING "prepared=true pre=ok", "read-live"},
+        {"a restart has interrupted them", FROZEN PREPARING RESTARTED "prepared=true",
+         "thaw 'hooks are running'"},
+        {"a restart does not interrupt reading", FROZEN READING RESTARTED "starting=true", ""},
+        {"reading takes too long", FROZEN READING "starting=true pre=ok frozen_s=60",
+         "thaw 'hooks are running'"},
+        {"the files are read", FROZEN READING "read=true pre=ok", "thaw 'hooks are running'"},
+        {"the export is gone", FROZEN READING "pre=ok", "thaw 'hooks are running'"},
+        {"the thaw is recorded", READING "read=true thawed=true", "end-live 'backup'"},
+        {"it is stored", "phase=Succeeded status.copy.phase=Stored was_live=true",
+         "Succeeded/Stored is_stored 'backup' 'live backup is'"},
+    };
+
+    scene_check(HOOKS, rows, DC_LEN(rows), plan_snapshot);
 }

@@ -20,6 +20,7 @@
 #include "cli/protect/backups/verify.h"
 #include "copy/report.h"
 #include "kube/object.h"
+#include "schedules/live_backup.h"
 #include "schedules/snapshot_losses.h"
 
 #define TEXT_SIZE 1024
@@ -90,7 +91,7 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_string(
             "its storage did not preserve all file metadata, such as owners or ACLs");
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_LIVE_FILES))
-        return json_string("its storage copied the volumes while they were in use");
+        return json_string(DC_LIVE_TEXT);
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
     if (!b->problem[0] && b->state != DC_BACKUP_NEEDS_KEY &&
@@ -104,10 +105,11 @@ static json_t *describe_problem(const struct dc_backup *b)
 }
 
 static json_t *describe_state(const char *state, bool is_suspect, bool is_encrypted,
-                              bool is_held)
+                              bool is_held, bool is_live)
 {
-    return json_sprintf("%s%s%s%s", state, is_suspect ? ",suspect" : "",
-                        is_encrypted ? ",encrypted" : "", is_held ? ",held" : "");
+    return json_sprintf("%s%s%s%s%s", state, is_live ? ",live" : "",
+                        is_suspect ? ",suspect" : "", is_encrypted ? ",encrypted" : "",
+                        is_held ? ",held" : "");
 }
 
 static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
@@ -117,7 +119,8 @@ static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
     dc_clock_rfc3339(b->time_s * 1000, false, time);
     return json_pack(
         "[s s o s s o o o]", "", b->name,
-        describe_state(dc_backup_state_name(b), b->drill.is_suspect, b->encrypted, b->held),
+        describe_state(dc_backup_state_name(b), b->drill.is_suspect, b->encrypted, b->held,
+                       strstr(b->record.indications, DC_INDICATION_LIVE_FILES)),
         time, dc_size_text(b->bytes, size), json_sprintf("%zu", json_array_size(b->volumes)),
         describe_base(c, b), describe_problem(b));
 }
@@ -257,13 +260,14 @@ static int print_status(const struct backups_store *store, json_t *all, struct d
             json_string_value(json_array_get(json_object_get(item, "builds_on"), 0));
 
         (void)json_array_append_new(
-            rows, json_pack("[s s o s s s s s]", "", dc_json_str(item, "name"),
-                            describe_state(
-                                dc_json_str(item, "state"), dc_json_bool(item, "suspect"),
-                                dc_json_bool(item, "encrypted"), dc_json_bool(item, "held")),
-                            dc_json_str(item, "time"),
-                            dc_size_text((uint64_t)dc_json_int(item, "bytes"), size), "-",
-                            base ? base : "-", dc_json_text_or_empty(item, "problem")));
+            rows,
+            json_pack("[s s o s s s s s]", "", dc_json_str(item, "name"),
+                      describe_state(dc_json_str(item, "state"), dc_json_bool(item, "suspect"),
+                                     dc_json_bool(item, "encrypted"),
+                                     dc_json_bool(item, "held"), false),
+                      dc_json_str(item, "time"),
+                      dc_size_text((uint64_t)dc_json_int(item, "bytes"), size), "-",
+                      base ? base : "-", dc_json_text_or_empty(item, "problem")));
     }
     format_rows(rows, &out);
     return cli_print_page(&out, err);

@@ -7,6 +7,7 @@
 #include "chain/manifests_header.h"
 #include "cli/common/text_output.h"
 #include "kube/object.h"
+#include "schedules/live_backup.h"
 #include "schedules/snapshot_losses.h"
 
 static void print_data_age(const struct cli_session *s, const json_t *status)
@@ -62,6 +63,8 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
 
     print_data_age(s, status);
     print_source_losses(s, status);
+    if (dc_json_bool(status, "sourceLiveFiles"))
+        cli_notify(s, "that data is not crash-consistent: " DC_LIVE_TEXT);
     if (dc_json_bool(status, "sourceRolling"))
         cli_notify(s, "that data is from a rolling snapshot: " DC_ROLLING_TEXT);
     json_array_foreach (json_object_get(status, "volumes"), i, volume)

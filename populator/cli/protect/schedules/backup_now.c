@@ -21,6 +21,7 @@
 #include "cli/protect/schedules/schedule.h"
 #include "cli/protect/schedules/schedule_options.h"
 #include "kube/object.h"
+#include "schedules/live_backup.h"
 #include "schedules/push_waits.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
@@ -52,7 +53,10 @@ static enum cli_progress get_snapshot_progress(const json_t *schedule, const cha
                           name, missing);
         return CLI_FAILED;
     }
-    if (dc_json_bool(snapshot, "status.readyToUse"))
+    /* The exports take over from here. */
+    if (dc_json_bool(snapshot, "status.readyToUse") ||
+        (dc_snapshot_is_live(snapshot) &&
+         dc_json_text_is(snapshot, "status.phase", "Succeeded")))
         return CLI_DONE;
     (void)dc_buf_addf(text, "snapshot %s: %s", name, get_condition_message(snapshot, "Ready"));
     return dc_json_text_is(snapshot, "status.phase", "Failed") ||
@@ -199,7 +203,10 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
             stored++;
             continue;
         }
-        const enum cli_progress taken = get_snapshot_progress(schedule, name, snapshot, text);
+        const enum cli_progress taken =
+            dc_get_live_phase(snapshot) != DC_LIVE_NONE
+                ? CLI_DONE
+                : get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
         const json_t *upload = find_blocked_upload(exports, export, name);
@@ -224,6 +231,8 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
     if (all == CLI_DONE && dc_json_find(dc_json_at(snapshot, "status.sourceIndications"),
                                         "indication", DC_INDICATION_ROLLING))
         (void)dc_buf_adds(text, "; " DC_ROLLING_TEXT);
+    if (all == CLI_DONE && dc_snapshot_is_live(snapshot))
+        (void)dc_buf_adds(text, "; " DC_LIVE_TEXT);
     if (left_out)
         (void)dc_buf_addf(text, ". Left out of %s", left_out);
     return all;
@@ -271,7 +280,8 @@ static int is_request_unfinished(struct request *r, const json_t *schedule, bool
     /* The snapshot would ignore what has changed since. */
     if (dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")) !=
             dc_losses_from_json(dc_json_at(schedule, "spec.acceptedLosses")) ||
-        !dc_json_at(snapshot, "spec.copy") != !dc_json_at(schedule, "spec.copy") ||
+        dc_snapshot_stops_pods(snapshot) != dc_snapshot_stops_pods(schedule) ||
+        dc_snapshot_is_live(snapshot) != dc_snapshot_is_live(schedule) ||
         dc_json_bool(snapshot, "spec.copy.rolling") !=
             dc_json_bool(schedule, "spec.copy.rolling"))
         return 0;
@@ -342,7 +352,7 @@ static int request_backup(struct request *r, struct dc_err *err)
                            "WorkloadSnapshot %s has no schedule. To list schedules, run: "
                            "kubectl decant snapshots %s",
                            r->schedule, r->session.kubectl_options);
-        if (i == 0 && dc_json_at(schedule, "spec.copy") && !r->settings->stop)
+        if (i == 0 && dc_snapshot_stops_pods(schedule) && !r->settings->stop)
             cli_notify(
                 &r->session, "schedule %s stops its workload for the backup%s", r->schedule,
                 dc_json_bool(schedule, "spec.copy.rolling") ? ", one replica at a time" : "");
@@ -558,6 +568,7 @@ static const char *find_setup_option(const struct cli_settings *o)
         bool is_given;
     } options[] = {
         {"--stop", o->stop},
+        {"--live", o->live},
         {"--rolling", o->rolling != CLI_ROLLING_UNCHANGED},
         {"--stop-timeout", o->stop_timeout_s > 0},
         {"--storage-class", o->storage_class != NULL},

@@ -17,13 +17,13 @@
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
-#include "cli/protect/operation.h"
 #include "cli/protect/schedules/expiring_snapshots.h"
+#include "cli/protect/schedules/live_option.h"
 #include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
-#include "schedules/pvc_outcome.h"
+#include "schedules/live_backup.h"
 #include "schedules/scheduled_snapshot.h"
 #include "workloads/workload.h"
 
@@ -48,7 +48,7 @@ static bool changes_related_kinds(const struct cli_settings *o)
 static bool changes_settings(const struct cli_settings *o)
 {
     return o->cron || o->time_zone || o->keep > 0 || changes_related_kinds(o) ||
-           cli_sets_copy(o) || o->no_stop || o->accepted_losses.n > 0;
+           cli_sets_copy(o) || o->no_stop || o->live || o->no_live || o->accepted_losses.n > 0;
 }
 
 bool cli_is_schedule_change(const struct cli_settings *o)
@@ -69,7 +69,7 @@ static int check_options(const struct cli_settings *o, struct dc_err *err)
             "changed. Remove the schedule with --remove, and set up a new one. " SET_UP_HINT);
     if (o->dry_run)
         return dc_fail(err, DC_BAD_INPUT, 0, "--dry-run applies only to a new schedule");
-    if ((!cli_sets_copy(o) || o->no_stop) && cli_check_copy_options(o, err) != 0)
+    if ((!cli_sets_copy(o) || o->no_stop || o->live) && cli_check_copy_options(o, err) != 0)
         return -1;
     if (!o->suspend && !o->resume && !o->remove && !changes_settings(o))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -172,37 +172,29 @@ static int remove_schedule(struct change *c, struct dc_err *err)
 
 /* --- Changing --- */
 
-static bool ends_stops(const struct change *c)
+static bool returns_to_snapshots(const struct change *c)
 {
-    return c->options->no_stop && cli_schedule_stops_pods(c->schedule);
+    const struct cli_settings *o = c->options;
+
+    return (o->no_stop && !o->live && dc_snapshot_stops_pods(c->schedule)) ||
+           (o->no_live && !o->stop && dc_snapshot_is_live(c->schedule));
 }
 
 /* Without --stop, such a PVC would be missing from every later backup. */
 static int require_snapshots(struct change *c, struct dc_err *err)
 {
     struct cli_session *s = c->session;
-    const json_t *source = dc_json_at(c->schedule, "spec.source"), *name;
-    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
-    dc_autojson json_t *workload = NULL, *claims = NULL;
-    enum dc_kube_kind kind;
+    dc_autojson json_t *claims = NULL;
+    const json_t *claim;
     size_t i;
 
     if (cli_lacks_snapshot_classes(s))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the cluster has no VolumeSnapshotClass, so schedule %s needs --stop",
                        c->name);
-    if (cli_list_selected_claims(s, source, &claims, err) != 0 ||
-        (dc_workload_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
-         cli_get_optional(s, kind, dc_json_text_or_empty(source, "name"), &workload, err) != 0))
+    if (cli_list_included_pvcs(s, dc_json_at(c->schedule, "spec.source"), &claims, err) != 0)
         return -1;
-    dc_workload_find_volumes(source, workload, claims, &used);
-    json_array_foreach (used.claims, i, name) {
-        const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
-        const struct dc_pvc_facts facts = {
-            .claim = claim, .request = dc_get_pvc_request(source, json_string_value(name))};
-
-        if (dc_judge_pvc(&facts).outcome == DC_PVC_EXCLUDED)
-            continue;
+    json_array_foreach (claims, i, claim) {
         if (cli_claim_lacks_csi(s, claim))
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "the StorageClass of PVC %s has no CSI driver, so schedule %s needs "
@@ -230,12 +222,14 @@ static int check_cluster(struct change *c, struct dc_err *err)
             "ambiguous. Edit one of its VolumeExports: kubectl edit volumeexport %s %s",
             c->name, dc_name(export), c->session->kubectl_options);
     if (cli_check_related_kinds(o, &traits, err) != 0 ||
-        (cli_sets_copy(o) && !dc_json_at(c->schedule, "spec.copy") &&
+        (cli_sets_copy(o) && !dc_snapshot_stops_pods(c->schedule) &&
          cli_check_copy_options(o, err) != 0)) {
         c->code = COPY_EXIT_USAGE;
         return -1;
     }
-    if (ends_stops(c) && require_snapshots(c, err) != 0)
+    if (o->live && cli_check_live_schedule(c->session, c->schedule, export != NULL, err) != 0)
+        return -1;
+    if (returns_to_snapshots(c) && require_snapshots(c, err) != 0)
         return -1;
     if (o->resume && export &&
         cli_require_role(c->session, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) !=
@@ -435,7 +429,9 @@ static int change_schedule(struct change *c, struct dc_err *err)
         return cli_fail_invalid_text(err, "--storage-class");
     if (check_cluster(c, err) != 0)
         return -1;
-    if (ends_stops(c))
+    if (o->live)
+        (void)dc_json_put(json_object_get(patch, "spec"), "copy", cli_make_live_patch());
+    if (returns_to_snapshots(c))
         (void)dc_json_put(json_object_get(patch, "spec"), "copy", json_null());
     cli_set_accepted_losses(o, json_object_get(c->schedule, "spec"),
                             json_object_get(patch, "spec"));

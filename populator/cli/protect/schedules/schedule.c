@@ -22,15 +22,18 @@
 #include "cli/common/storage_warnings.h"
 #include "cli/protect/schedules/change_schedule.h"
 #include "cli/protect/schedules/kept_settings.h"
+#include "cli/protect/schedules/live_option.h"
 #include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/live_backup.h"
 #include "schedules/snapshot_losses.h"
 
-#define UNSUPPORTED                                                                           \
-    "Backups without CSI snapshots are not supported while the workload runs. Add --stop to " \
-    "stop it for each backup"
+#define UNSUPPORTED                                                                          \
+    "Add --stop to stop the workload for each backup, or --live to read its files while it " \
+    "runs, "                                                                                 \
+    "which is not crash-consistent"
 
 /* Number of snapshots to keep in the cluster when backups are stored in a bucket. */
 #define LOCAL_SNAPSHOTS 3
@@ -58,6 +61,10 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
 {
     const struct cli_schedule_traits traits = cli_get_schedule_traits(s);
 
+    if (s->live && !s->url)
+        return dc_fail(err, DC_BAD_INPUT, 0, "a live backup exists only in a bucket. Set --to");
+    if (s->live && cli_check_live_source(s->object, err) != 0)
+        return -1;
     if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
@@ -72,6 +79,8 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
 static int check_claim_storage(struct cli_session *s, const char *what, const json_t *claim,
                                struct dc_err *err)
 {
+    if (s->settings->live)
+        return 0;
     if (s->settings->stop || !cli_claim_lacks_csi(s, claim)) {
         cli_warn_about_storage(s, claim);
         return 0;
@@ -117,7 +126,7 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     const json_t *item;
     size_t i;
 
-    if (cli_get_namespace_argument(s->settings->object))
+    if (cli_get_namespace_argument(s->settings->object) && !s->settings->live)
         warn_about_namespace(s);
     if (!name || cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
         return cli_require_object(s, kind, name, err);
@@ -178,8 +187,10 @@ static int check_cluster(const struct schedule *c, const json_t *spec, struct dc
     struct dc_err found = {0};
 
     if (check_workload(s, &found) == 0)
-        (void)(o->stop ? check_copies(c, spec, &found) : check_snapshot_support(s, &found));
-    const bool needs_stop = o->stop || found.kind == DC_UNSUPPORTED;
+        (void)(o->live   ? cli_check_live_pvcs(s, json_object_get(spec, "source"), &found)
+               : o->stop ? check_copies(c, spec, &found)
+                         : check_snapshot_support(s, &found));
+    const bool needs_stop = o->stop || (!o->live && found.kind == DC_UNSUPPORTED);
 
     (void)cli_collect_failure(s, &found, err);
     for (size_t i = 0; i < DC_LEN(referenced); i++)
@@ -197,7 +208,7 @@ static int check_cluster(const struct schedule *c, const json_t *spec, struct dc
 static json_t *make_snapshot_spec(const struct cli_settings *s, json_t *spec)
 {
     /* Each copy occupies as much space as its volume. */
-    const json_int_t local = s->stop ? 1 : LOCAL_SNAPSHOTS;
+    const json_int_t local = s->stop || s->live ? 1 : LOCAL_SNAPSHOTS;
     const json_int_t keep = s->url || (s->stop && s->keep == 0) ? local : (json_int_t)s->keep;
     json_t *timing = json_pack("{ss ss* so*}", "schedule",
                                s->cron ? s->cron : DC_SCHEDULE_MANUAL, "timeZone", s->time_zone,
@@ -263,7 +274,7 @@ static bool can_change_stop(const struct schedule *c, const json_t *stored)
     const struct cli_settings *o = c->session->settings;
 
     return o->stop && is_manual(stored) &&
-           (!dc_json_at(stored, "spec.copy") || changes_rolling(o, stored));
+           (!dc_snapshot_stops_pods(stored) || changes_rolling(o, stored));
 }
 
 /* The fields of the spec that the options would change. */
@@ -308,8 +319,11 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     if (c->session->settings->cron && dc_json_bool(stored, "spec.suspend"))
         (void)json_object_set_new(changes, "suspend", json_false());
     if (c->session->settings->cron && !json_object_get(dc_json_at(m.object, "spec"), "copy") &&
-        cli_schedule_stops_pods(stored))
+        dc_snapshot_stops_pods(stored))
         (void)json_object_set_new(changes, "noStop", json_true());
+    /* Only --live accepts a live backup, so its absence is a difference too. */
+    if (!json_object_get(dc_json_at(m.object, "spec"), "copy") && dc_snapshot_is_live(stored))
+        (void)json_object_set_new(changes, "noLive", json_true());
     return changes;
 }
 
@@ -328,7 +342,7 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
     for (size_t i = 0; json_object_get(changes, "include") && i < o->exclude.n; i++)
         dc_err_append(err, " --exclude %s", o->exclude.item[i]);
     if (json_object_get(changes, "copy"))
-        dc_err_append(err, " --stop");
+        dc_err_append(err, "%s", o->live ? " --live" : " --stop");
     if (dc_json_at(changes, "copy.rolling"))
         dc_err_append(err, " --rolling%s",
                       dc_json_bool(changes, "copy.rolling") ? "" : "=false");
@@ -336,6 +350,8 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
         dc_err_append(err, " --stop-timeout %" PRIu64 "s", o->stop_timeout_s);
     if (json_object_get(changes, "copy") && o->storage_class)
         dc_err_append(err, " --storage-class %s", o->storage_class);
+    if (json_object_get(changes, "noLive"))
+        dc_err_append(err, " --no-live");
     if (json_object_get(changes, "noStop"))
         dc_err_append(err, " --no-stop");
     if (json_object_get(changes, "suspend"))
@@ -345,7 +361,8 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
 static void suggest_change(const struct schedule *c, const json_t *stored,
                            const json_t *changes, struct dc_err *err)
 {
-    const bool adds_stop = json_object_get(changes, "copy") && !dc_json_at(stored, "spec.copy");
+    const bool adds_stop = json_object_get(changes, "copy") && c->session->settings->stop &&
+                           !dc_snapshot_stops_pods(stored);
     dc_autojson json_t *exports = NULL;
 
     /*
@@ -460,7 +477,7 @@ static int update_existing(struct schedule *c, const json_t *schedule, const jso
     struct cli_settings changes = *o;
 
     changes.include.n = changes.exclude.n = 0;
-    changes.no_stop = false;
+    changes.no_stop = changes.live = changes.no_live = false;
     changes.stop = can_change_stop(c, schedule);
     changes.rolling = CLI_ROLLING_UNCHANGED;
     if (changes.stop && changes_rolling(o, schedule))

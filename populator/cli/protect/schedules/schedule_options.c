@@ -8,7 +8,10 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "cli/common/object_name.h"
+#include "cli/protect/operation.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/pvc_outcome.h"
+#include "workloads/workload.h"
 
 const char *cli_get_schedule_name(const struct cli_settings *s)
 {
@@ -154,4 +157,32 @@ void cli_change_related_kinds(const struct cli_settings *s, const json_t *stored
 {
     if (!cli_has_related_kinds(s, stored))
         set_kinds(patch, apply_options(s, get_included_kinds(stored)));
+}
+
+/* --- The source --- */
+
+int cli_list_included_pvcs(struct cli_session *s, const json_t *source, json_t **ret,
+                           struct dc_err *err)
+{
+    DC_AUTO(dc_workload_volumes_done) struct dc_workload_volumes used = {0};
+    dc_autojson json_t *workload = NULL, *claims = NULL;
+    enum dc_kube_kind kind;
+    const json_t *name;
+    size_t i;
+
+    if (cli_list_selected_claims(s, source, &claims, err) != 0 ||
+        (dc_workload_parse_source_kind(source, &kind) && kind != DC_KUBE_PVC &&
+         cli_get_optional(s, kind, dc_json_text_or_empty(source, "name"), &workload, err) != 0))
+        return -1;
+    dc_workload_find_volumes(source, workload, claims, &used);
+    *ret = json_array();
+    json_array_foreach (used.claims, i, name) {
+        json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
+        const struct dc_pvc_facts facts = {
+            .claim = claim, .request = dc_get_pvc_request(source, json_string_value(name))};
+
+        if (claim && dc_judge_pvc(&facts).outcome != DC_PVC_EXCLUDED)
+            (void)json_array_append(*ret, claim);
+    }
+    return 0;
 }

@@ -11,10 +11,9 @@ struct cli_schedule_traits {
 /* Returns the name for the scheduled WorkloadSnapshot and its VolumeExport. */
 const char *cli_get_schedule_name(const struct cli_settings *s);
 int cli_check_cron(const struct cli_settings *s, struct dc_err *err);
-static inline bool cli_schedule_stops_pods(const json_t *schedule)
-{
-    return dc_json_text_is(schedule, "spec.copy.consistency", "Stop");
-}
+/* Lists the existing PVCs that a snapshot with this spec.source does not exclude. */
+int cli_list_included_pvcs(struct cli_session *s, const json_t *source, json_t **ret,
+                           struct dc_err *err);
 /* Returns the traits of the new schedule that the command line describes. */
 struct cli_schedule_traits cli_get_schedule_traits(const struct cli_settings *s);
 /* Checks that --include and --exclude are valid for such a schedule. */

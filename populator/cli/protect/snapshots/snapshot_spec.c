@@ -31,6 +31,11 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 
 int cli_check_copy_options(const struct cli_settings *s, struct dc_err *err)
 {
+    if (s->live && (s->no_live || cli_sets_copy(s)))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--live contradicts %s",
+                       s->no_live ? "--no-live"
+                       : s->stop  ? "--stop"
+                                  : "--rolling");
     if (s->no_stop && cli_sets_copy(s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--no-stop contradicts %s",
                        s->stop ? "--stop" : "--rolling");
@@ -67,6 +72,8 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
     }
     dc_autojson json_t *spec = json_pack("{so}", "source", source);
 
+    if (s->live)
+        (void)dc_json_put(spec, "copy", json_pack("{ss}", "consistency", "Live"));
     if (s->stop && !dc_json_put(spec, "copy", cli_make_copy(s)))
         return cli_fail_invalid_text(err, "--storage-class");
     /* Only a change to a schedule has to spell out the default. */

@@ -15,6 +15,7 @@
 #include "exports/transfer/object_lock.h"
 #include "runtime/schedule/schedule.h"
 #include "schedules/backup_coverage.h"
+#include "schedules/live_backup.h"
 
 #define NAME_SIZE 254
 
@@ -320,7 +321,7 @@ static json_t *build_backup_entry(const json_t *export, const json_t *child)
     const json_t *push = dc_json_at(child, "status.push");
 
     return json_pack(
-        "{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+        "{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so so*}", "name",
         dc_json_at(child, "spec.source.name"), "changesSince",
         dc_json_at(child, "spec.destination.changesSince"), "manifests",
         json_object_get(push, "manifests"), "storedBytes", json_object_get(push, "storedBytes"),
@@ -330,7 +331,8 @@ static json_t *build_backup_entry(const json_t *export, const json_t *child)
         json_object_get(push, "lockedUntil"), "schedule",
         dc_json_at(export, "status.storing.schedule"), "missingVolumes",
         json_object_get(push, "missingVolumes"), "losses", json_object_get(push, "losses"),
-        "leftOut", describe_left_out(child), "lastCopyOf", list_volumes(child));
+        "leftOut", describe_left_out(child), "lastCopyOf", list_volumes(child), "liveFiles",
+        dc_export_is_live(child) ? json_true() : NULL);
 }
 
 size_t dc_ex_list_limit(const json_t *export)

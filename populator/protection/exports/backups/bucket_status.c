@@ -86,6 +86,8 @@ static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, j
     /* Losses never change, but an agent reports none while it cannot read the manifests. */
     if (b->losses[0])
         set_field(entry, "losses", dc_losses_to_json(dc_losses_parse(b->losses)));
+    if (b->has_live_files)
+        set_field(entry, "liveFiles", json_true());
     set_field(entry, "lastVerified", b->is_last_verified ? json_true() : NULL);
     set_field(entry, "lastCopyOf", build_name_array(b->last_copy_of, b->n_last_copy_of));
     set_field(entry, "keptAs", build_name_array(b->kept_as, b->n_kept_as));

@@ -30,6 +30,7 @@
 #include "kube/response_status.h"
 #include "runtime/names.h"
 #include "runtime/progress_tracker.h"
+#include "schedules/live_backup.h"
 #include "schedules/push_waits.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
@@ -108,6 +109,25 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
     return schedule;
 }
 
+static bool can_be_stored(const json_t *snapshot)
+{
+    const enum dc_live_phase phase = dc_get_live_phase(snapshot);
+
+    return phase == DC_LIVE_PREPARING || phase == DC_LIVE_READING ||
+           (dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
+            dc_json_bool(snapshot, "status.readyToUse"));
+}
+
+/* A live snapshot that has ended leaves nothing to store. */
+static bool has_source(struct dc_view *v, const json_t *child)
+{
+    const json_t *snapshot =
+        dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), dc_ex_source_name(child));
+
+    return dc_snapshot_is_live(snapshot) ? dc_get_live_phase(snapshot) != DC_LIVE_NONE
+                                         : snapshot != NULL;
+}
+
 /*
  * Returns the oldest ready snapshot that was requested and that `export` has yet to store, or
  * else the latest ready one, or NULL. `export` may be NULL.
@@ -121,9 +141,7 @@ static const json_t *find_next_snapshot(struct dc_view *v, const json_t *schedul
     for (size_t i = json_array_size(members); i-- > 0;) {
         const json_t *snapshot = json_array_get(members, i);
 
-        if (dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
-            dc_json_bool(snapshot, "status.readyToUse") &&
-            (!next || dc_scheduled_is_awaited(export, snapshot)))
+        if (can_be_stored(snapshot) && (!next || dc_scheduled_is_awaited(export, snapshot)))
             next = snapshot;
     }
     return next;
@@ -157,9 +175,7 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
 
     o->storing =
         child ? dc_ex_source_name(child) : dc_json_text_or_empty(export, "status.storing.name");
-    o->child = dc_ex_classify_child(
-        export, child,
-        child && dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
+    o->child = dc_ex_classify_child(export, child, child && has_source(v, child));
     o->message = dc_json_text_or_empty(ready, "message");
     o->child_waits = dc_get_push_wait(child) != NULL;
     o->began_s = dc_time_s(child, "metadata.creationTimestamp");
@@ -225,9 +241,12 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
 {
     const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
     const char *living = dc_ex_find_living_owner(v, export), *lost = "";
+    const unsigned last_losses = dc_losses_from_json(dc_json_at(last, "losses"));
+    const char *left_out =
+        last_losses & DC_LOSS_FILES_OMITTED ? dc_json_str(last, "leftOut") : NULL;
     char losses[DC_LOSSES_TEXT];
 
-    (void)dc_losses_format(dc_losses_from_json(dc_json_at(last, "losses")), losses);
+    (void)dc_losses_format(last_losses, losses);
     (void)dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &lost);
     if (s->renewal.problem[0])
         set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
@@ -254,9 +273,11 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
     else if (losses[0] && !o->missing[0])
         set_problem(o, text, "Degraded",
                     "the latest backup, %s, is degraded (%s), and replaces no complete backup. "
-                    "Its WorkloadSnapshot reports the cause" DC_ACCEPT_ADVICE
+                    "%s%.300s" DC_ACCEPT_ADVICE
                     "kubectl decant schedule %s --accept-loss %s -n %s",
-                    o->last, losses, dc_ex_source_name(export), losses, dc_namespace(export));
+                    o->last, losses, left_out ? "Left out of " : "",
+                    left_out ? left_out : "Its WorkloadSnapshot reports the cause",
+                    dc_ex_source_name(export), losses, dc_namespace(export));
 }
 
 /*

@@ -26,6 +26,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/claim_selector.h"
 #include "runtime/storage/restored_claim.h"
+#include "schedules/live_backup.h"
 #include "schedules/pvc_outcome.h"
 #include "schedules/snapshot_losses.h"
 #include "workloads/vm_spec.h"
@@ -274,6 +275,8 @@ static json_t *describe_original(const json_t *snapshot, const json_t *volume)
     const json_t *claim = json_object_get(volume, "claim");
     /* The header of the manifests is built from the first PVC. */
     const bool is_first = volume == json_array_get(dc_json_at(snapshot, "status.volumes"), 0);
+    dc_autojson json_t *accepted =
+        dc_losses_to_json(dc_get_accepted_losses(json_object_get(snapshot, "spec")));
     char indications[DC_INDICATIONS_TEXT];
 
     (void)dc_list_indications(json_object_get(snapshot, "status"), NULL, indications);
@@ -282,10 +285,11 @@ static json_t *describe_original(const json_t *snapshot, const json_t *volume)
                      dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
                      dc_json_at(claim, "spec.dataSourceRef"), "lineage",
                      dc_json_annotation(claim, DC_ANNOTATION_LINEAGE), "indications",
-                     indications[0] ? indications : NULL, "acceptedLosses",
-                     dc_json_at(snapshot, "spec.acceptedLosses"), "exact",
-                     dc_json_at(snapshot, "status.copy") ? json_true() : NULL, "uncaptured",
-                     is_first ? list_uncaptured_volumes(snapshot) : NULL);
+                     indications[0] ? indications : NULL, "acceptedLosses", accepted, "exact",
+                     dc_json_at(snapshot, "status.copy") || dc_snapshot_is_live(snapshot)
+                         ? json_true()
+                         : NULL,
+                     "uncaptured", is_first ? list_uncaptured_volumes(snapshot) : NULL);
 }
 
 /*
@@ -625,6 +629,8 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
         (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
         (void)dc_buf_adds(text, "# About this backup: " DC_ROLLING_TEXT "\n");
+    if (dc_export_is_live(export))
+        (void)dc_buf_adds(text, "# About this backup: " DC_LIVE_TEXT "\n");
     if (by_name)
         (void)dc_buf_addf(
             text, "# This backup records only the names of these objects of the VM: %s\n",

@@ -120,17 +120,17 @@ bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p)
 {
     if (o->snapshot[0] && !o->bound)
         copy_snapshot(o, p);
+    else if (o->is_broken_view)
+        replace_broken_view(o, p);
+    else if (o->unsupported[0])
+        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "PVC %s cannot be exported: %s",
+                          o->claim, o->unsupported);
     else if (!o->exists)
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotFound",
                           "waiting for PVC %s, which does not exist", o->claim);
     else if (!o->bound)
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotBound", "waiting for PVC %s to be bound",
                           o->claim);
-    else if (o->is_broken_view)
-        replace_broken_view(o, p);
-    else if (o->unsupported[0])
-        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "PVC %s cannot be exported: %s",
-                          o->claim, o->unsupported);
     else if (o->user[0])
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceInUse",
                           "waiting until no pod uses PVC %s: pod %s may write to it", o->claim,
@@ -219,8 +219,14 @@ static bool waits_for_reader(const struct dc_ex_observed *o, struct dc_ex_plan *
         return false;
     if (dc_ex_waits_for_retry(o, p))
         return true;
-    if (o->reader.state == DC_READER_READY)
-        return false;
+    if (o->reader.state == DC_READER_READY) {
+        p->is_prepared = o->awaits_hooks;
+        if (o->awaits_hooks)
+            dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
+                              "waiting until the WorkloadSnapshot lets PVC %s be read",
+                              o->claim);
+        return o->awaits_hooks;
+    }
     dc_ex_plan_report(p, DC_EX_PENDING, "Starting", "waiting for the reader pod of PVC %s%s%s",
                       o->claim, o->reader.message[0] ? ": " : "", o->reader.message);
     return true;

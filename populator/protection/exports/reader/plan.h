@@ -104,6 +104,7 @@ struct dc_ex_observed {
     bool verifies; /* The upload is complete and is being read back. */
     /* The agent has read the volume, but the watch of pods has not reached that time yet. */
     bool awaits_pods;
+    bool awaits_hooks; /* The files of a live backup may not be read yet. */
     enum dc_ex_confirmation confirmation;
     int64_t stored_s; /* When the upload finished, or 0. */
 
@@ -145,6 +146,7 @@ enum dc_ex_phase {
 struct dc_ex_plan {
     enum dc_ex_action action; /* Taken after the status has been stored. */
     bool unknown; /* Leave the status unchanged until the action returns more information. */
+    bool is_prepared; /* Only the pre hooks of a live backup are missing. */
     enum dc_ex_phase phase;
     const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_EX_TEXT_SIZE];

@@ -31,6 +31,7 @@ static struct dc_reader_request make_request(struct dc_view *v,
         .claim = dc_name(volume->claim),
         .claim_uid = dc_uid(volume->claim),
         .transfer_id = volume->id,
+        .selinux_level = volume->selinux_level,
         .needs_root = before.needs_root || volume->memory->reader.needs_root,
         .replays_journal = before.replays_journal || dc_ex_needs_journal_replay(volume)};
 }

@@ -126,6 +126,9 @@ static enum dc_ex_route choose_permitted_route(struct dc_view *v, struct dc_ex_v
 /* A schedule from an earlier release returns to its old route if all others have failed. */
 static enum dc_ex_route choose_route(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
+    /* Only the kubelet can mount a volume beside the pods that use it. */
+    if (volume->live_uid)
+        return DC_EX_BY_READER;
     const struct dc_ex_memory *m = volume->memory;
     const enum dc_ex_route route = choose_permitted_route(x->view, volume);
     const bool has_failed =
@@ -234,10 +237,13 @@ void dc_ex_observe_route(const struct dc_ex_export *x, const json_t *server,
 
 /*
  * A temporary volume can be mounted writable. A user's volume is mounted writable only if its
- * journal would otherwise not be replayed.
+ * journal would otherwise not be replayed. A live one never is, because the kubelet would then
+ * relabel it for SELinux, and lock the workload out.
  */
 bool dc_ex_needs_journal_replay(const struct dc_ex_volume *volume)
 {
+    if (volume->live_uid)
+        return false;
     return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
            dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
                    ->replays_journal == DC_TRAIT_NO ||

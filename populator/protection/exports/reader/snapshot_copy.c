@@ -16,6 +16,7 @@
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
+#include "schedules/live_backup.h"
 
 /* A copy that makes no progress for this long is reported as stalled. */
 #define STALL_S (3 * 3600)
@@ -59,7 +60,12 @@ static bool can_export(const json_t *export, const json_t *snapshot,
             volume, "Unsupported",
             "the WorkloadSnapshot is a schedule: export one of the snapshots that it takes, "
             "or all of them to a bucket, with spec.destination");
+    if (dc_snapshot_is_live(snapshot) && !dc_ex_stores_workload(export))
+        return record_obstacle(volume, "Unsupported",
+                               "a live WorkloadSnapshot can only be stored in a bucket; create "
+                               "an export with spec.destination");
     return dc_json_bool(snapshot, "status.readyToUse") ||
+           dc_get_live_phase(snapshot) != DC_LIVE_NONE ||
            record_obstacle(volume, "SourceNotReady",
                            "waiting for the WorkloadSnapshot to be ready to use: %s",
                            dc_json_text_or_empty(ready, "message"));

@@ -16,6 +16,7 @@
 #include "exports/reader/validity.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "schedules/live_backup.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/read_lock.h"
 #include "shared/volumes/unwritten_periods.h"
@@ -25,7 +26,9 @@
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
-    const bool copies = !dc_ex_has_pvc_source(x->object) && !volume->copy_name;
+    const bool copies =
+        !dc_ex_has_pvc_source(x->object) && !volume->copy_name && !volume->live_uid;
+    const char *uid = volume->live_uid ? volume->live_uid : volume->copy_uid;
     struct dc_ex_observed *o = &volume->observed;
 
     o->claim = copies ? volume->id : volume->copy_name ? volume->copy_name : volume->name;
@@ -34,11 +37,15 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
                        dc_json_text_or_empty(x->object, "spec.source.kind"),
                        dc_ex_source_name(x->object));
     volume->claim = volume->name[0] ? dc_view_get(x->view, DC_KUBE_PVC, ns, o->claim) : NULL;
-    if (volume->copy_uid && strcmp(volume->copy_uid, dc_uid(volume->claim)) != 0)
+    if (uid && strcmp(uid, dc_uid(volume->claim)) != 0)
         volume->claim = NULL;
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
     dc_ex_judge_claim(x, volume);
+    if (volume->live_uid) {
+        dc_ex_observe_live_volume(x, volume);
+        return;
+    }
     if (copies && !o->exists)
         dc_ex_observe_copy(x, volume);
     else if (copies && !o->bound)
@@ -126,6 +133,8 @@ static void observe_writes(struct dc_view *v, struct dc_ex_volume *volume)
     struct dc_ex_memory *m = volume->memory;
     struct dc_ex_observed *o = &volume->observed;
 
+    if (volume->live_uid) /* Its reader pod expects writes. */
+        return;
     volume->is_protected =
         dc_ex_reads_copy(volume) || (o->read_lock.state == DC_READ_LOCK_ATTACHED &&
                                      !dc_work_runtime(c->work)->lacks_read_fence);
@@ -156,6 +165,9 @@ static void identify_volume(const struct dc_ex_export *x, unsigned index,
                        : dc_ex_source_name(x->object);
     volume->copy_name = dc_json_str(entry, "copyName");
     volume->copy_uid = dc_json_str(entry, "copyUID");
+    volume->live_uid = server                             ? dc_json_str(server, "liveUID")
+                       : dc_snapshot_is_live(x->snapshot) ? dc_json_str(entry, "claimUID")
+                                                          : NULL;
 }
 
 static void observe_volume(const struct dc_ex_export *x, unsigned index)

@@ -116,6 +116,8 @@ struct dc_ex_volume {
      * directly.
      */
     const char *copy_name, *copy_uid;
+    /* For a live backup, the UID of the user's PVC and the SELinux level of its pods, or NULL. */
+    const char *live_uid, *selinux_level;
     struct dc_ex_memory *memory;
     struct dc_ex_observed observed;
     struct dc_ex_plan plan;
@@ -202,6 +204,11 @@ void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const
 /* Carries out DC_EX_REPLACE_POD and DC_EX_REMOVE_WORKER. */
 void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume,
                          struct dc_outcome *out);
+
+/* Adds what concerns a live backup, once the PVC is observed. */
+void dc_ex_observe_live_volume(const struct dc_ex_export *x, struct dc_ex_volume *volume);
+/* Whether the manifests must wait until status.definitions shows how the hooks have ended. */
+bool dc_ex_awaits_live_verdict(const struct dc_ex_export *x);
 
 /* Observes the reader pod, once the route is known. */
 void dc_ex_observe_reader(struct dc_view *v, struct dc_ex_volume *volume);

@@ -275,6 +275,10 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     }
     dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain,
                        &s->bucket.credentials, &plain, &r);
+    if (volume->live_uid) {
+        r.request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN;
+        r.request.live_chain = &r.chain;
+    }
     r.push.requires_all_files =
         !(dc_losses_from_json(dc_json_at(x->object, "spec.acceptedLosses")) &
           DC_LOSS_FILES_OMITTED);
@@ -630,6 +634,7 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
         p.has_reader = p.has_reader || x->volumes[i].reader.state != DC_READER_NONE;
     }
     if (p.is_workload) {
+        p.awaits_verdict = dc_ex_awaits_live_verdict(x);
         p.needs_prefix =
             s->reservation < (p.all_stored ? PREFIX_FOR_MANIFESTS : PREFIX_FOR_VOLUMES);
         p.missing = json_string_value(

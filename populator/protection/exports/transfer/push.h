@@ -19,6 +19,7 @@ struct dc_ex_pushing {
 
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */
     bool is_workload;
+    bool awaits_verdict; /* See dc_ex_awaits_live_verdict(). */
     bool needs_prefix;   /* Ownership of the prefix has yet to be confirmed. */
     bool all_stored;     /* The status shows every volume as uploaded. */
     const char *missing; /* A PVC that the snapshot lacks, or NULL. */

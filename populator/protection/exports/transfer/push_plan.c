@@ -152,7 +152,8 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
     else if (o->reader.state != DC_READER_NONE)
         end_reader(o, ret);
     else if (p->is_workload && p->complete_s == 0)
-        plan_manifests(o, p, is_first && p->all_stored && !p->has_reader, ret);
+        plan_manifests(o, p, is_first && p->all_stored && !p->has_reader && !p->awaits_verdict,
+                       ret);
     else
         plan_end(o, p, ret);
     dc_ex_plan_read_lock(o, ret);

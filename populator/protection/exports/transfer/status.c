@@ -10,6 +10,7 @@
 #include "exports/manifests/manifests.h"
 #include "exports/reader/route.h"
 #include "runtime/storage/snapshot_trust.h"
+#include "schedules/live_backup.h"
 
 enum importance { IS_READY, IS_STORED, IS_QUEUED, IS_WORKING, IS_PENDING, IS_DELAYED };
 
@@ -118,15 +119,16 @@ static json_t *make_server(const struct dc_ex_volume *volume)
 
     if (plan->phase == DC_EX_READY)
         dc_format_agent_address(&volume->agent, agent);
-    return json_pack("{ss ss* ss* ss ss ss ss* ss* ss* ss* ss* sI}", "volume", volume->name,
-                     "copyName", volume->copy_name, "copyUID", volume->copy_uid, "id",
-                     volume->id, "node", plan->node, "agent", agent, "agentName",
-                     agent[0] && volume->agent_name[0] ? volume->agent_name : NULL, "bundle",
-                     plan->node[0] && volume->bundle[0] ? volume->bundle : NULL, "worker",
-                     plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL, "route",
-                     dc_ex_route_name(plan->node[0] ? volume->route : volume->memory->route),
-                     "keptRoute", volume->kept_route, "generation",
-                     (json_int_t)plan->generation);
+    return json_pack(
+        "{ss ss* so* ss* ss* ss ss ss ss* ss* ss* ss* ss* sI}", "volume", volume->name,
+        "liveUID", volume->live_uid, "prepared", plan->is_prepared ? json_true() : NULL,
+        "copyName", volume->copy_name, "copyUID", volume->copy_uid, "id", volume->id, "node",
+        plan->node, "agent", agent, "agentName",
+        agent[0] && volume->agent_name[0] ? volume->agent_name : NULL, "bundle",
+        plan->node[0] && volume->bundle[0] ? volume->bundle : NULL, "worker",
+        plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL, "route",
+        dc_ex_route_name(plan->node[0] ? volume->route : volume->memory->route), "keptRoute",
+        volume->kept_route, "generation", (json_int_t)plan->generation);
 }
 
 /*
@@ -149,7 +151,7 @@ static json_t *make_servers(const struct dc_ex_export *x)
 
 /*
  * A WorkloadSnapshot's manifests are recorded once, because it may be deleted before the
- * export.
+ * export. Those of a live one follow its indications until it ends.
  */
 static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
 {
@@ -159,7 +161,7 @@ static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
         return ready ? json_pack("[o]",
                                  dc_ex_build_pvc_manifest(x->volumes->name, x->volumes->claim))
                      : NULL;
-    if (before)
+    if (before && dc_get_live_phase(x->snapshot) == DC_LIVE_NONE)
         return json_incref(before);
     return x->snapshot ? dc_ex_build_workload_manifests(x->snapshot) : NULL;
 }
