@@ -2,3 +2,6 @@
 decant_sim(backups LINK simulated_bucket decant_exports decant_snapshots decant_claims
     SOURCES exports_fixture.c neighbours/agent.c
     WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)
+decant_sim(backup_volumes LINK simulated_bucket decant_exports decant_snapshots decant_claims
+    SOURCES exports_fixture.c neighbours/agent.c
+    WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)

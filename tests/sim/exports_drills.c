@@ -373,6 +373,23 @@ void a_drill_yields_to_backups(void)
     assert_true(proven_is("True", "Restored", ""));
 }
 
+void a_drill_yields_its_quota_to_any_backup(void)
+{
+    begin_backups("");
+    store_backup();
+    sim_create("{kind: ResourceQuota, metadata: {namespace: " NS
+               ", name: team}, spec: {hard: {persistentvolumeclaims: '1'}}}");
+    start_drills("storageClassName: lost");
+    sim_await(find_drill_claim());
+    world.is_tight = true;
+    const json_t *other = back_up(NS, "once", "once");
+
+    sim_await(export_is(other, "Succeeded", "Pushed"));
+    assert_null(dc_json_at(sim_latest(other), "status.push.missingVolumes"));
+    sim_create("{kind: StorageClass, metadata: {name: lost}, provisioner: " SIM_DRIVER "}");
+    await_drill();
+}
+
 /* Whenever a drill ends, it deletes its own objects and no others. */
 void a_drill_deletes_only_its_own_objects(void)
 {

@@ -16,5 +16,6 @@ void reads_older_backups_in_turn(void);
 void distinguishes_temporary_errors_from_damage(void);
 void a_drill_holds_back_retention(void);
 void a_drill_yields_to_backups(void);
+void a_drill_yields_its_quota_to_any_backup(void);
 void a_drill_deletes_only_its_own_objects(void);
 void a_drill_keeps_an_unrelated_volume(void);

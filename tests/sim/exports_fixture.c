@@ -261,9 +261,11 @@ static void check_success(const json_t *export)
     sim_require(json_array_size(dc_json_at(export, "status.push.volumes")) > 0,
                 "I13: a backup has no volumes");
     json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
-        sim_require(can_recover(export, url_of(export), source, dc_json_str(volume, "name")),
-                    "I14: %s has Succeeded, and %s does not come back", sim_name(export),
-                    dc_json_str(volume, "name"));
+        sim_require(can_recover(export, url_of(export), source, dc_json_str(volume, "name")) !=
+                        sim_contains(dc_json_at(export, "status.push.missingVolumes"),
+                                     dc_json_str(volume, "name")),
+                    "I14: %s has Succeeded, and is wrong about whether %s comes back",
+                    sim_name(export), dc_json_str(volume, "name"));
 }
 
 static void check_new_backups(const json_t *before, const json_t *export)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "chain/lineage.h"
+#include "runtime/names.h"
 #include "sim/exports_catalogue.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/bucket_objects.h"
@@ -279,6 +280,76 @@ void populates_pvcs_from_the_same_backup(void)
     sim_await(waits_with(data, sim_text("volume logs, which was restored from %s", first)));
     sim_patch(sim_get(DC_KUBE_IMPORT, NS, "latest"), "{spec: {backup: {allowMixed: true}}}");
     await_backup(data, second);
+}
+
+/* A job's PVC, with an Import of the same name. The class "late" waits for the job's pod. */
+static const json_t *create_copy(const char *name, const char *volume, const char *class)
+{
+    sim_create("{kind: Import, metadata: {namespace: " NS
+               ", name: %s}, spec: {backup: {url: '" BUCKET
+               "/db/', secretRef: login, schedule: db, volume: %s}}}",
+               name, volume);
+    return sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                      ", name: %s}, spec: {storageClassName: %s, volumeMode: Block, "
+                      "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, "
+                      "dataSourceRef: {apiGroup: " DC_KUBE_GROUP ", kind: Import, name: %s}}}",
+                      name, class, name);
+}
+
+static void await_copy(const json_t *claim, const char *backup, const char *volume)
+{
+    sim_await(is_bound(claim));
+    assert_string_equal(sim_content(sim_latest(claim)), content_of(NS, backup, volume));
+}
+
+static void schedule_job(const json_t *claim)
+{
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_IMMEDIATE ": 'true'}}}");
+}
+
+void copies_pause_no_backup_and_share_one(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+
+    store_in(&s, (struct snapshot){0});
+    const json_t *twin = create_copy("twin", "data", "late");
+    const json_t *logs = create_copy("job-logs", "logs", "late");
+    const char *chosen = store_in(&s, (struct snapshot){0});
+
+    sim_await(count_backups(s.export) == 1);
+    sim_allow_faults(true);
+    await_copy(create_copy("job-data", "data", "fast"), chosen, "data");
+    store_in(&s, (struct snapshot){0});
+    const char *latest = store_in(&s, (struct snapshot){0});
+
+    sim_await(count_backups(s.export) == 2 && has_backup(s.export, chosen));
+    schedule_job(twin);
+    schedule_job(logs);
+    await_copy(twin, chosen, "data");
+    await_copy(logs, chosen, "logs");
+    sim_await(count_backups(s.export) == 1 && has_backup(s.export, latest));
+}
+
+/* The slow copy keeps its backup, but neither a later job nor a recovery inherits it. */
+void a_slow_copy_makes_nothing_else_stale(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *old = store_in(&s, (struct snapshot){0});
+
+    sim_bucket_is.fill_ms = 50 * SIM_MINUTE;
+    const json_t *slow = create_copy("slow", "data", "fast");
+
+    sim_await(sim_running_fills() == 1);
+    sim_bucket_is.fill_ms = SIM_SECOND;
+    const char *latest = store_in(&s, (struct snapshot){0});
+
+    sim_run_for(SIM_MINUTE);
+    await_copy(create_copy("later", "data", "fast"), latest, "data");
+    create_import("", "");
+    await_backup(create_claim("data"), latest);
+    sim_require_if_calm(has_backup(s.export, old) && !is_bound(slow));
+    await_copy(slow, old, "data");
+    sim_await(!has_backup(s.export, old));
 }
 
 /* The other PVC has no Import, and has been in use since the backup. */

@@ -20,7 +20,6 @@
 
 /* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
 #define OBJECTS_MAX  400000u
-#define DEEPER_MAX   8u
 #define LEVELS_MAX   16u
 #define NAME_SIZE    (DC_CHAIN_NAME + 32)
 #define SCHEDULE_MAX 200 /* Snapshot names truncate the schedule name to this length. */
@@ -130,14 +129,42 @@ static bool identifies_backup(const char *name)
     return dc_backup_is_manifests(name) || dc_ends_with(name, DC_BACKUP_PUSH);
 }
 
-static void record_nested_backup(struct dc_catalogue *c, const char *path)
+static int count_object(struct listing *l, struct dc_err *err)
+{
+    if (++l->count <= OBJECTS_MAX)
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "%s: the backups at this URL contain more than %u objects",
+                   dc_prefix_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
+}
+
+/*
+ * Records one backup of each schedule in each prefix. None may be left out, because a PVC
+ * starts empty only if its schedule has no backup below the URL.
+ */
+static int record_nested_backup(struct listing *l, const char *path, struct dc_err *err)
 {
     const char *name = strrchr(path, '/');
     const char *directory = memrchr(path, '/', (size_t)(name - path));
+    const size_t prefix_len = (size_t)(directory - path);
+    json_t *all = l->catalogue->nested_backups;
+    char backup[NAME_SIZE];
 
-    if (identifies_backup(name + 1) && json_object_size(c->nested_backups) < DEEPER_MAX)
-        (void)json_object_setn_new(c->nested_backups, path, (size_t)(directory - path),
-                                   json_stringn(directory + 1, (size_t)(name - directory - 1)));
+    if (!identifies_backup(name + 1) && strcmp(name + 1, DC_BACKUP_OWNER) != 0)
+        return 0;
+    (void)snprintf(backup, sizeof backup, "%.*s", (int)(name - directory - 1), directory + 1);
+    const size_t schedule_len = dc_backup_schedule_len(backup);
+    const json_t *schedules = json_object_getn(all, path, prefix_len);
+
+    if (json_object_getn(schedules, backup, schedule_len))
+        return 0;
+    /* If this fails, so does the next call. */
+    if (!schedules)
+        (void)json_object_setn_new_nocheck(all, path, prefix_len, json_object());
+    if (json_object_setn_new_nocheck(json_object_getn(all, path, prefix_len), backup,
+                                     schedule_len, json_string_nocheck(backup)) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return count_object(l, err);
 }
 
 static int record_object(void *arg, const struct dc_object *o, struct dc_err *err)
@@ -151,13 +178,11 @@ static int record_object(void *arg, const struct dc_object *o, struct dc_err *er
     (void)snprintf(directory, sizeof directory, "%.*s", slash ? (int)(slash - path) : 0, path);
     l->catalogue->is_in_backup |= !slash && identifies_backup(name);
     if (strchr(name, '/'))
-        record_nested_backup(l->catalogue, path);
+        return record_nested_backup(l, path, err);
     if (!dc_prefix_is_plain_name(name) || (slash && !dc_prefix_is_listed_name(directory)))
         return 0;
-    if (++l->count > OBJECTS_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "%s: the backups at this URL contain more than %u objects",
-                       dc_prefix_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
+    if (count_object(l, err) != 0)
+        return -1;
     if ((json_object_get(directories, directory) ||
          dc_json_put(directories, directory, json_object())) &&
         dc_json_put(json_object_get(directories, directory), name,

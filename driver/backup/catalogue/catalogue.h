@@ -94,7 +94,10 @@ struct dc_catalogue {
     struct dc_store_prefix top;
     /* Map from directory name to its objects. "" is the URL's own directory. */
     json_t *directories;
-    /* Map from subdirectories that contain nested backups to one example backup. */
+    /*
+     * Map from each subdirectory with nested backups to a map from their schedules to one
+     * backup's name. The schedule is "" for names without a timestamp.
+     */
     json_t *nested_backups;
     struct dc_backup *backups; /* the oldest first */
     size_t n;

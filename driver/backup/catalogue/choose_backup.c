@@ -66,11 +66,33 @@ static int fail_if_backup_was_deleted(void *schedule, const struct dc_object *v,
                    name);
 }
 
+/* Several prefixes may have schedules with the same name, and only the user knows which fits. */
+static int fail_if_backups_are_nested(const struct dc_catalogue *c, const char *schedule,
+                                      struct dc_err *err)
+{
+    const char *prefix, *found = NULL, *key;
+    json_t *schedules, *name;
+    size_t n = 0;
+
+    json_object_foreach (c->nested_backups, prefix, schedules)
+        json_object_foreach (schedules, key, name)
+            if (dc_backup_is_of_schedule(json_string_value(name), schedule) && n++ == 0)
+                found = prefix;
+    if (n > 1)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "%zu prefixes below the url have backups of %s; add this workload's "
+                       "prefix to the url. decant backups list shows the prefixes",
+                       n, schedule);
+    return found
+               ? dc_fail(err, DC_PRECONDITION, 0,
+                         "the backups of %s are below the url; add /%s to it", schedule, found)
+               : 0;
+}
+
 static int verify_url_never_used(const struct dc_catalogue *c, const char *schedule,
                                  struct dc_err *err)
 {
-    const char *directory, *scheme = strstr(c->top.store->path, "://");
-    json_t *name;
+    const char *scheme = strstr(c->top.store->path, "://");
 
     if (strstr(scheme ? scheme + strlen("://") : c->top.store->path, "//"))
         return dc_fail(err, DC_PRECONDITION, 0,
@@ -78,11 +100,8 @@ static int verify_url_never_used(const struct dc_catalogue *c, const char *sched
     if (c->is_in_backup)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the url points to a single backup; use the url of its schedule");
-    json_object_foreach (c->nested_backups, directory, name)
-        if (dc_backup_is_of_schedule(json_string_value(name), schedule))
-            return dc_fail(err, DC_PRECONDITION, 0,
-                           "the backups of %s are below the url; add /%s to it", schedule,
-                           directory);
+    if (fail_if_backups_are_nested(c, schedule, err) != 0)
+        return -1;
     if (dc_prefix_list_versions(&c->top, "", fail_if_backup_was_deleted, &schedule, err) == 0)
         return 0;
     /* DC_UNSUPPORTED only means that the store has no versioning. */

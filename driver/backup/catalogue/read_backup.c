@@ -351,6 +351,15 @@ static int parse_missing_volumes(struct dc_backup *b, const char *text, struct d
     }
 }
 
+/* The marker is written first, so it also lists the volumes that could not be read later. */
+static void drop_missing_volumes(struct dc_backup *b)
+{
+    for (size_t i = json_array_size(b->volumes); i-- > 0;)
+        if (dc_json_strings_contain(b->missing,
+                                    json_string_value(json_array_get(b->volumes, i))))
+            (void)json_array_remove(b->volumes, i);
+}
+
 static int read_manifests(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -360,7 +369,10 @@ static int read_manifests(struct dc_catalogue *c, struct dc_backup *b, struct dc
         return tolerate_read_error(c, b, err);
     if (text) {
         b->losses = dc_losses_of_backup(text, b->record.indications);
-        return parse_missing_volumes(b, text, err);
+        if (parse_missing_volumes(b, text, err) != 0)
+            return -1;
+        drop_missing_volumes(b);
+        return 0;
     }
     if (flaw.kind == DC_UNSUPPORTED)
         mark_newer(b);

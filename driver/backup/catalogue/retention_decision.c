@@ -151,10 +151,8 @@ static size_t count_last_copies(const struct dc_prune_policy *k, const struct dc
 static bool is_abandoned(const struct dc_prune_policy *k, const struct dc_catalogue *c,
                          const struct dc_backup *b)
 {
-    if (b->is_being_deleted)
+    if (b->is_being_deleted || k->is_owner)
         return true;
-    if (k->is_owner)
-        return dc_retention_has_rule(&k->rules);
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
         if (dc_backup_is_finished(later) && later->stored_s > b->stored_s &&
             strcmp(later->owner.owner, b->owner.owner) == 0)

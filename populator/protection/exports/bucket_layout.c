@@ -190,9 +190,37 @@ const json_t *dc_ex_transfer(const json_t *export, unsigned index)
                : push;
 }
 
+bool dc_ex_is_skipped(const json_t *transfer)
+{
+    return json_object_get(transfer, "error") != NULL;
+}
+
+const char *dc_ex_get_volume_error(const json_t *export)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
+        if (dc_ex_is_skipped(volume))
+            return dc_json_str(volume, "error");
+    return NULL;
+}
+
+json_t *dc_ex_list_included_volumes(const json_t *export)
+{
+    json_t *included = json_array(), *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
+        if (!dc_ex_is_skipped(volume))
+            (void)json_array_append(included, volume);
+    return included;
+}
+
 bool dc_ex_is_all_stored(const json_t *export)
 {
-    const json_t *volumes = dc_json_at(export, "status.push.volumes"), *volume;
+    dc_autojson json_t *volumes = dc_ex_list_included_volumes(export);
+    const json_t *volume;
     size_t i;
 
     json_array_foreach (volumes, i, volume)

@@ -73,7 +73,13 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which);
 const json_t *dc_ex_get_server_status(const json_t *export, unsigned index);
 /* Returns the volume's upload progress from status.push, or NULL. */
 const json_t *dc_ex_transfer(const json_t *export, unsigned index);
-/* Returns true if the status shows that every volume is uploaded. */
+/* Whether this entry of status.push.volumes is for a volume that could not be read. */
+bool dc_ex_is_skipped(const json_t *transfer);
+/* Returns why the first such volume could not be read, or NULL if there is none. */
+const char *dc_ex_get_volume_error(const json_t *export);
+/* Returns a new array of the other entries, which make up the backup. */
+json_t *dc_ex_list_included_volumes(const json_t *export);
+/* Returns true if the status shows that all of those are uploaded. */
 bool dc_ex_is_all_stored(const json_t *export);
 /* Clamps a time reported by an object store to the range that RFC 3339 can express. */
 int64_t dc_ex_clamp_time(int64_t time_s);

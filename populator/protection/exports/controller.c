@@ -332,6 +332,8 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOTCONTENT},
     {.kind = DC_KUBE_VOLUMEATTACHMENT},
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
+    {.kind = DC_KUBE_WORKLOADRESTORE},
+    {.kind = DC_KUBE_RESOURCEQUOTA, .sync_optional = true},
 };
 
 const struct dc_controller dc_exports_controller = {

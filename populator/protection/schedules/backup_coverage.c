@@ -111,7 +111,8 @@ static void index_single_backup(json_t *index, const json_t *export, const json_
 
     if (!dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim")) {
         json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
-            add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup);
+            if (!dc_json_str(volume, "error"))
+                add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup);
     } else if (!omits_files(export)) {
         add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"), backup);
     }

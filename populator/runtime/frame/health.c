@@ -90,9 +90,9 @@ static const struct health_rule exports[] = {
     {CURRENT, .unmet = "Ready", REASONS("OnSchedule", "Expired")},
     {IN_PROGRESS, .unmet = "Ready",
      REASONS("Starting", "Copying", "Pushing", "Verifying", "Queued", "WaitingForMemory",
-             "WaitingForDestination", "DirectModeFailed", "Recovering", "SourceNotFound",
-             "SourceNotBound", "SourceNotReady", "SourceInUse", "SecretNotFound",
-             "TokenNotFound", "ReaderUnreachable", AGENT_WAITS)},
+             "WaitingForDestination", "WaitingForQuota", "DirectModeFailed", "Recovering",
+             "SourceNotFound", "SourceNotBound", "SourceNotReady", "SourceInUse",
+             "SecretNotFound", "TokenNotFound", "ReaderUnreachable", AGENT_WAITS)},
     {FAILED, .unmet = "Ready"},
     {0},
 };

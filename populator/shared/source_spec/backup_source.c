@@ -30,10 +30,10 @@ static void add_schedule_key(const json_t *import, struct dc_keys *ret)
     dc_keys_add(ret, dc_namespace(import), dc_json_str(import, "spec.backup.schedule"));
 }
 
-static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
+static void add_import_key(const json_t *claim, struct dc_keys *ret)
 {
     if (dc_is_our_claim(claim) && strcmp(dc_claim_source_kind(claim), "Import") == 0 &&
-        !dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim))
+        !dc_json_is_deleting(claim))
         dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
 }
 
@@ -44,9 +44,9 @@ const json_t *dc_backup_list_imports(struct dc_view *v, const char *ns, const ch
     return dc_view_find(v, &by_schedule, ns, schedule);
 }
 
-const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule)
+const json_t *dc_backup_list_claims(struct dc_view *v, const char *ns, const char *schedule)
 {
-    static const struct dc_index by_import = {DC_KUBE_PVC, add_waiting_key};
+    static const struct dc_index by_import = {DC_KUBE_PVC, add_import_key};
     const json_t *imports = dc_view_find(v, &by_schedule, ns, schedule), *import;
     json_t *all = json_array();
     size_t i;
@@ -110,6 +110,11 @@ static const char *find_lineage(struct dc_view *v, const json_t *claim)
     return made ? json_string_value(dc_view_hold(v, made)) : NULL;
 }
 
+struct dc_lineage dc_backup_get_lineage(struct dc_view *v, const json_t *claim)
+{
+    return dc_lineage_parse(find_lineage(v, claim));
+}
+
 /* --- Building the FindBackup request --- */
 
 static const char *get_volume(const json_t *claim, const json_t *spec)
@@ -119,24 +124,12 @@ static const char *get_volume(const json_t *claim, const json_t *spec)
     return volume ? volume : dc_name(claim);
 }
 
-/*
- * Returns the newest backup that existed when another PVC of the schedule made its choice, or
- * NULL if none has chosen. This keeps the PVCs consistent if the original cluster is still
- * storing backups.
- */
-static const char *find_newest_allowed_backup(struct dc_view *v, const char *ns,
-                                              const char *schedule)
+bool dc_backup_is_copy(struct dc_view *v, const json_t *claim)
 {
-    const json_t *claims = dc_backup_waiting_claims(v, ns, schedule), *claim;
-    size_t i;
+    const json_t *import =
+        dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(claim), dc_claim_source_name(claim));
 
-    json_array_foreach (claims, i, claim) {
-        json_t *source = parse_source(find_temporary_pvc(v, claim));
-
-        if (source && dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")[0])
-            return dc_json_str(source, "spec.latestBackup");
-    }
-    return NULL;
+    return strcmp(get_volume(claim, json_object_get(import, "spec")), dc_name(claim)) != 0;
 }
 
 static void add_stored_key(const json_t *export, struct dc_keys *ret)
@@ -150,6 +143,53 @@ const json_t *dc_backup_list_exports(struct dc_view *v, const char *ns, const ch
     static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
 
     return dc_view_find(v, &by_stored, ns, schedule);
+}
+
+/* Whether the namespace had stored a later backup than `backup` when the PVC was created. */
+static bool was_superseded(const json_t *exports, const char *backup, const json_t *claim)
+{
+    const int64_t created_s = dc_time_s(claim, "metadata.creationTimestamp");
+    const json_t *export, *entry;
+    size_t i, k;
+
+    json_array_foreach (exports, i, export)
+        json_array_foreach (dc_json_at(export, "status.snapshots"), k, entry)
+            if (strcmp(dc_json_text_or_empty(entry, "name"), backup) > 0 &&
+                dc_time_s(entry, "completionTime") < created_s)
+                return true;
+    return false;
+}
+
+/*
+ * Returns the newest backup that existed when another PVC of the schedule made its choice, or
+ * NULL. This keeps the PVCs consistent while backups are being stored.
+ *
+ * Copies follow only copies, and other PVCs only those that are still being restored. A copy
+ * does not follow a choice that was outdated before its own creation, or a steady stream of
+ * jobs would hand one backup down forever.
+ */
+static const char *find_newest_allowed_backup(struct dc_view *v, const json_t *claim,
+                                              const Decant__V1alpha1__FindBackupRequest *r)
+{
+    const json_t *exports = dc_backup_list_exports(v, dc_namespace(claim), r->schedule);
+    const json_t *claims = dc_backup_list_claims(v, dc_namespace(claim), r->schedule), *other;
+    const bool is_copy = strcmp(r->volume, dc_name(claim)) != 0;
+    size_t i;
+
+    json_array_foreach (claims, i, other) {
+        if (dc_backup_is_copy(v, other) != is_copy ||
+            (!is_copy && dc_json_str(other, "spec.volumeName")))
+            continue;
+        json_t *source = parse_source(find_temporary_pvc(v, other));
+        const struct dc_lineage lineage = dc_backup_get_lineage(v, other);
+        const char *latest =
+            source ? dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")
+                   : lineage.latest;
+
+        if (latest[0] && (is_copy ? !was_superseded(exports, latest, claim) : source != NULL))
+            return json_string_value(dc_view_hold(v, json_string(latest)));
+    }
+    return NULL;
 }
 
 /* Returns the name of the export's latest backup of the volume, or "". */
@@ -255,9 +295,8 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
     ret->volume = to_protobuf_string(get_volume(claim, spec));
     ret->chosen = to_protobuf_string(dc_json_str(spec, "backup.name"));
     /* Older agents ignore `chosen` and understand only `up_to`. */
-    ret->up_to = ret->chosen[0]
-                     ? ret->chosen
-                     : to_protobuf_string(find_newest_allowed_backup(v, ns, ret->schedule));
+    ret->up_to = ret->chosen[0] ? ret->chosen
+                                : to_protobuf_string(find_newest_allowed_backup(v, claim, ret));
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
     ret->own_exports = request->own_exports;

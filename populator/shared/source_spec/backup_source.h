@@ -20,10 +20,17 @@ struct dc_view;
 #define DC_FROM_BACKUP "fromBackup"
 
 /*
- * Returns the unbound PVCs in `ns` that restore from this backup schedule. The view owns the
- * array.
+ * Returns the PVCs in `ns` whose Imports restore from this backup schedule, except those that
+ * are being deleted. The view owns the array.
  */
-const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule);
+const json_t *dc_backup_list_claims(struct dc_view *v, const char *ns, const char *schedule);
+/* Whether one of those PVCs is a copy, which means that it restores a volume of another name. */
+bool dc_backup_is_copy(struct dc_view *v, const json_t *claim);
+/*
+ * Returns the lineage of one of those PVCs. Its `from` is the chosen backup, and is "" until
+ * the PVC has chosen one.
+ */
+struct dc_lineage dc_backup_get_lineage(struct dc_view *v, const json_t *claim);
 
 /* Return a schedule's Imports, and its VolumeExports that have stored a backup. */
 const json_t *dc_backup_list_imports(struct dc_view *v, const char *ns, const char *schedule);

@@ -64,10 +64,12 @@ static bool is_in_scope(const json_t *quota, const json_t *claim)
 
 /* --- Limits --- */
 
-enum unit { CLAIMS, BYTES };
+/* CLAIMS and OBJECTS both count PVCs, but only CLAIMS can be limited for a StorageClass. */
+enum unit { CLAIMS, OBJECTS, BYTES };
 
-static const char *const unit_names[] = {
-    [CLAIMS] = "persistentvolumeclaims", [BYTES] = "requests.storage"};
+static const char *const unit_names[] = {[CLAIMS] = "persistentvolumeclaims",
+                                         [OBJECTS] = "count/persistentvolumeclaims",
+                                         [BYTES] = "requests.storage"};
 
 struct quota_resource {
     const char *class; /* NULL means all StorageClasses. */
@@ -110,11 +112,11 @@ static const char *get_amount_text(const json_t *quota, const char *list,
 }
 
 /* Collects the ResourceQuota limits on `resources` that apply to the PVC. */
-static void find_limits(struct dc_view *v, const json_t *claim,
+static void find_limits(struct dc_view *v, const char *ns, const json_t *claim,
                         const struct quota_resource *resources, size_t n,
                         struct quota_limits *ret)
 {
-    const json_t *quotas = dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, dc_namespace(claim));
+    const json_t *quotas = dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, ns);
     const json_t *quota;
     size_t i;
 
@@ -211,7 +213,7 @@ static uint64_t find_unused_quota(struct dc_view *v, const json_t *claim)
     uint64_t unused = UINT64_MAX;
     size_t i;
 
-    find_limits(v, claim, resources, DC_LEN(resources), &limits);
+    find_limits(v, dc_namespace(claim), claim, resources, DC_LEN(resources), &limits);
     if (limits.n == 0)
         return unused;
     const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
@@ -269,7 +271,7 @@ static uint64_t sum_usage(const json_t *quota, struct quota_resource r, const js
     json_array_foreach (claims, i, claim)
         if (is_in_scope(quota, claim) &&
             (!r.class || dc_json_text_is(claim, "spec.storageClassName", r.class)))
-            sum += r.unit == CLAIMS ? 1 : get_request(claim);
+            sum += r.unit == BYTES ? get_request(claim) : 1;
     return sum;
 }
 
@@ -325,6 +327,64 @@ int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_chan
                                    err) != 0)
             return -1;
     return check_remaining_quotas(quotas, NULL, changes, err);
+}
+
+/* --- Temporary PVCs --- */
+
+/* Returns what all PVCs in the namespace use of the limit. */
+static uint64_t get_total_usage(struct dc_view *v, const struct dc_temporary_usage *usage,
+                                const struct limit *l)
+{
+    char name[RESOURCE_NAME_SIZE];
+    json_t *totals = dc_json_object_at(usage->totals, dc_name(l->quota));
+
+    if (!json_object_get(totals, format_resource(l->resource, name)))
+        (void)dc_json_put(
+            totals, name,
+            json_integer((json_int_t)sum_usage(
+                l->quota, l->resource, dc_view_in_namespace(v, DC_KUBE_PVC, usage->ns))));
+    return (uint64_t)json_integer_value(json_object_get(totals, name));
+}
+
+static enum dc_quota_room find_room_in_limit(struct dc_view *v,
+                                             const struct dc_temporary_usage *usage,
+                                             const struct limit *l, const json_t *claim)
+{
+    const char *charged_text = get_amount_text(l->quota, "status.used", l->resource);
+    const uint64_t needed = l->resource.unit == BYTES ? get_request(claim) : 1;
+    const uint64_t total = get_total_usage(v, usage, l);
+    const uint64_t temporary = sum_usage(l->quota, l->resource, usage->claims);
+    const uint64_t spare = l->left - DC_MIN(l->left, total - temporary);
+    uint64_t charged = 0;
+
+    if (needed > spare)
+        return DC_QUOTA_EXCEEDED;
+    /* Kubernetes still charges for a PVC for a moment after it is gone. */
+    if (charged_text)
+        (void)dc_parse_quantity(charged_text, &charged);
+    if (DC_MAX(charged, total) > l->left - needed)
+        return DC_QUOTA_TAKEN;
+    return temporary + needed > spare / 2 ? DC_QUOTA_TIGHT : DC_QUOTA_AMPLE;
+}
+
+enum dc_quota_room dc_quota_find_room(struct dc_view *v, const struct dc_temporary_usage *usage,
+                                      const json_t *claim)
+{
+    const char *class = dc_json_str(claim, "spec.storageClassName");
+    const struct quota_resource resources[] = {
+        {NULL, CLAIMS}, {NULL, OBJECTS}, {NULL, BYTES}, {class, CLAIMS}, {class, BYTES}};
+    DC_AUTO(free_limits) struct quota_limits limits = {0};
+    enum dc_quota_room room = DC_QUOTA_UNLIMITED;
+
+    find_limits(v, usage->ns, claim, resources, DC_LEN(resources), &limits);
+    if (!is_cache_synced(v, DC_KUBE_RESOURCEQUOTA))
+        return DC_QUOTA_TIGHT;
+    for (size_t i = 0; i < limits.n; i++) {
+        const enum dc_quota_room found = find_room_in_limit(v, usage, &limits.all[i], claim);
+
+        room = DC_MAX(room, found);
+    }
+    return room;
 }
 
 /* --- PVs without a PVC --- */
@@ -488,7 +548,7 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
     /* In the volumes namespace, Kubernetes applies the quota to the temporary PVC. */
     if (!class || strcmp(dc_namespace(claim), v->config->volumes_ns) == 0)
         return 0;
-    find_limits(v, claim, resources, DC_LEN(resources), &limits);
+    find_limits(v, dc_namespace(claim), claim, resources, DC_LEN(resources), &limits);
     if (limits.n > 0)
         charge_earlier_claims(v, claim, class, &limits);
     if (!dc_caches_are_synced(v->caches, DC_KUBE_RESOURCEQUOTA))

@@ -38,6 +38,25 @@ struct dc_claim_changes {
 int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_changes *changes,
                                 struct dc_err *err);
 
+/* --- Temporary PVCs --- */
+
+/* How a new temporary PVC fits into what a namespace's other PVCs leave of its quotas. */
+enum dc_quota_room {
+    DC_QUOTA_UNLIMITED,
+    DC_QUOTA_AMPLE,    /* All temporary PVCs together use at most half of that. */
+    DC_QUOTA_TIGHT,    /* The PVC fits, or the quotas are not known yet. */
+    DC_QUOTA_TAKEN,    /* It fits once other temporary PVCs have released their quota. */
+    DC_QUOTA_EXCEEDED, /* It does not fit even then. */
+};
+
+struct dc_temporary_usage {
+    const char *ns;
+    const json_t *claims; /* The temporary PVCs in the namespace. */
+    json_t *totals;       /* An object, empty at first, that caches sums between calls. */
+};
+enum dc_quota_room dc_quota_find_room(struct dc_view *v, const struct dc_temporary_usage *usage,
+                                      const json_t *claim);
+
 /* --- PVs without a PVC --- */
 
 /* Whether one of the ResourceQuotas limits the number or the size of PVCs like this one. */

@@ -192,6 +192,11 @@ void sim_advance_pushes(uint64_t bytes)
             j->advanced_bytes += bytes;
 }
 
+static void fail_reading(void *job)
+{
+    fail_job(job, DC_DEVICE, "bad block");
+}
+
 void sim_end_push(const char *ending, enum dc_err_kind error)
 {
     for (struct job *j = world.jobs; j < world.jobs + MOST; j++) {
@@ -223,8 +228,13 @@ static void finish_attaching(void *arg)
     struct job *j = arg;
 
     j->phase = j->token ? PHASE(SERVING) : PHASE(PUSHING);
-    if (!j->token)
-        j->timer = sim_after(sim_bucket_is.push_ms, finish_push, j);
+    if (j->token)
+        return;
+    const char *unreadable = sim_bucket_is.unreadable;
+
+    j->timer = sim_after(
+        sim_bucket_is.push_ms,
+        unreadable && dc_ends_with(j->url, unreadable) ? fail_reading : finish_push, j);
 }
 
 static struct job *find_job(const json_t *pod, const char *id)

@@ -28,7 +28,9 @@ struct sim_bucket {
     /* The driver ignores the journal of a volume that a reader pod requests read-only. */
     bool skips_journal;
     bool has_no_locks;
-    bool hides_holds;    /* The credentials do not allow reading legal holds. */
+    bool hides_holds; /* The credentials do not allow reading legal holds. */
+    /* Pushes whose URL has this suffix end with a read error. May be NULL. */
+    const char *unreadable;
     const char *refused; /* An object that cannot be read, or NULL. */
     /* Unless 0, the deleting agent crashes at the last of this many deletions. */
     unsigned deletes_left;

@@ -9,6 +9,8 @@
 static int list_backups(struct bucket *b, struct dc_err *err)
 {
     struct dc_catalogue *c = &b->catalogue;
+    const char *prefix, *schedule;
+    json_t *schedules, *name;
 
     if (dc_catalogue_list(&b->top, bucket_get(b, "only", NULL), c, err) != 0)
         return -1;
@@ -28,7 +30,9 @@ static int list_backups(struct bucket *b, struct dc_err *err)
     }
     bucket_add(b, json_object_get(json_object_get(c->directories, ""), "readme"), "readme");
     bucket_add(b, c->is_in_backup, "inside-a-backup");
-    bucket_add(b, json_object_size(c->nested_backups) > 0, "nested");
+    json_object_foreach (c->nested_backups, prefix, schedules)
+        json_object_foreach (schedules, schedule, name)
+            bucket_add(b, true, "%s/%s", prefix, schedule);
     return 0;
 }
 
@@ -61,7 +65,17 @@ static const struct bucket_row the_listing_shows_what_protects_a_backup[] = {
      "a incremental encrypted bytes=6"},
     {"the URL of an export", "put manifests.yaml", "inside-a-backup"},
     {"the URL of a push", "put disk.decant-push", "inside-a-backup"},
-    {"a URL above the backups", "export team/a", "nested"},
+    {"a URL above the backups", "export team/a", "team/"},
+    {"several schedules in one prefix",
+     "low-memory; export t/app-20260101-000000; export t/db-20260101-000000; export "
+     "t/db-20260102-000000; export t/web-20260101-000000",
+     "t/app t/db t/web"},
+    {"many prefixes",
+     "export 0/a; export 1/a; export 2/a; export 3/a; export 4/a; export 5/a; export 6/a; "
+     "export 7/a; export 8/a; export 9/x/a",
+     "0/ 1/ 2/ 3/ 4/ 5/ 6/ 7/ 8/ 9/x/"},
+    {"an unfinished nested backup", "put team/db-20260101-000000" OWNER, "team/db"},
+    {"unrelated nested objects", "put team/a/photo.gz", ""},
     {"oldest versions ignore deletions", "versions; export Mon; export Tue; hide *; oldest",
      "Mon Tue"},
     {"oldest versions ignore holds and test results",

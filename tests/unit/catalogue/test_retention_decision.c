@@ -266,7 +266,7 @@ TEST(only_the_owner_knows_what_is_written_or_read)
     check_row(&(struct dc_prune_policy){.rules.last = 1}, "Ab_C", "AbC");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "Ab_C", "C");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
-    check_row(&(struct dc_prune_policy){.is_owner = true}, "Ab_C", "AbC");
+    check_row(&(struct dc_prune_policy){.is_owner = true}, "Ab_C", "AC");
     check_row(&(struct dc_prune_policy){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
 }
 

@@ -127,6 +127,8 @@ static const struct bucket_row a_backup_is_deleted_only_if_a_good_one_replaces_i
     {"the newer one is good", "limit=1", "left=Tue"},
     {"deleting is off", "dry-run", "Mon(it is queued for deletion) left=Mon,Tue"},
     {"it is in use", "in-use=Mon", "left=Mon,Tue"},
+    {"an abandoned one goes although all backups are kept", "keep=0; erase Mon" MANIFESTS,
+     "left=Tue"},
     {"the newer one is being written", "writing=Tue", "left=Mon,Tue"},
     {"the newer one is denied", "fail read Tue" INDEX " DENIED", "Tue(Refused) left=Mon,Tue"},
     {"its marker is denied", "known=Tue; fail read Tue" OWNER " DENIED",

@@ -111,7 +111,8 @@ static void advance(struct scene *s)
                             .export = scene_get(s, "e"),
                             .memory = &m,
                             .list = dc_json_at(facts, "list"),
-                            .child = dc_json_at(facts, "child")};
+                            .child = dc_json_at(facts, "child"),
+                            .is_quota_awaited = dc_json_bool(facts, "quota_awaited")};
 
     COPY_TEXT(m.backup, "memory.backup");
     COPY_TEXT(m.obstacle, "memory.obstacle");
@@ -320,6 +321,8 @@ TEST(a_drill_waits_for_backups_and_leftovers)
         {"unless it has made progress", "volume=hindered progress=1 " CHILD("Copying"),
          "False/DrillWaiting backup=b id=7 older=0 volume=0 DrillWaiting"},
         {"it yields to a stalled copy", CHILD("CopyStalled"),
+         "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
+        {"it yields to a backup that waits for quota", "quota_awaited=true",
          "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},
         {"it yields to a failed copy", "volume=hindered " CHILD("CopyFailed"),
          "False/DrillWaiting backup=b id=8 older=0 volume=0 load DrillWaiting"},

@@ -13,14 +13,26 @@
 #define UPLOADING    "node=a "
 #define UPLOADED     "done=1 stopped=true node=null "
 #define ALL_UPLOADED UPLOADED "workload=true all=true "
+#define SKIPPED      "workload=true e.status.push.error=x "
 #define BACKOFF      "failure=Timeout retry=200 "
+
+static enum dc_quota_room get_room(const struct scene *s)
+{
+    static const char *const names[] = {"", "ample", "tight", "taken", "exceeded"};
+    enum dc_quota_room room = DC_QUOTA_UNLIMITED;
+
+    while (strcmp(TEXT("room"), names[room]) != 0)
+        room++;
+    return room;
+}
 
 static void plan_push(struct scene *s)
 {
     static const char *const phases[] = {[DC_EX_PENDING] = "pending",
                                          [DC_EX_RUNNING] = "running",
                                          [DC_EX_SUCCEEDED] = "SUCCEEDED"};
-    static const char *const actions[] = {[DC_EX_START] = "start",
+    static const char *const actions[] = {[DC_EX_COPY] = "copy",
+                                          [DC_EX_START] = "start",
                                           [DC_EX_STOP] = "stop",
                                           [DC_EX_UNLOCK] = "unlock",
                                           [DC_EX_END_READER] = "end-reader",
@@ -39,10 +51,13 @@ static void plan_push(struct scene *s)
         .observed = {.now_s = 100,
                      .asked_s = 100,
                      .claim = "data",
-                     .snapshot = "",
+                     .snapshot = IS("uncopied") ? "s" : "",
+                     .obstacle = "",
+                     .copy_trouble = "",
+                     .room = get_room(s),
                      .unsupported = "",
-                     .exists = true,
-                     .bound = true,
+                     .exists = !IS("uncopied"),
+                     .bound = !IS("uncopied"),
                      .user = TEXT("pod"),
                      .node = TEXT("node"),
                      .choice = "b",
@@ -68,15 +83,24 @@ static void plan_push(struct scene *s)
                                           .needs_prefix = IS("unreserved"),
                                           .all_stored = IS("all"),
                                           .missing = dc_json_str(s->objects, "missing"),
+                                          .volume_error = dc_json_str(s->objects, "error"),
+                                          .has_copy = IS("holds"),
+                                          .quota_holder = dc_json_str(s->objects, "holder"),
                                           .losses = IS("losses"),
                                           .complete_s = IS("manifests")};
 
     dc_ex_observe_transfer(dc_json_at(s->objects, "e"), 0, &v);
-    dc_ex_plan_push(&v.observed, &pushing, !IS("second"), &v.plan);
+    if (IS("cleanup"))
+        dc_ex_plan_cleanup(&v.observed, &v.plan);
+    else
+        dc_ex_plan_push(&v.observed, &pushing, !IS("second"), &v.plan);
     scene_add(s, true, "%s %s", phases[v.plan.phase], v.plan.reason);
     scene_add(s, actions[v.plan.action], "%s", actions[v.plan.action]);
     SCENE_FLAG(s, v.plan, unknown);
     scene_add(s, strstr(v.plan.message, "partial"), "partial");
+    scene_add(s, strstr(v.plan.message, "could not be read"), "unreadable");
+    scene_add(s, v.plan.deferral == DC_EX_AWAITS_QUOTA, "deferred=%lld",
+              (long long)v.plan.wake_s);
     scene_add(s, strstr(v.plan.message, "Degraded"), "degraded");
     scene_add(s, strstr(v.plan.message, "no pod has"), "checking");
     scene_add(s, v.plan.wake_s == 101, "soon");
@@ -142,6 +166,10 @@ TEST(success_needs_an_undisturbed_upload_and_the_manifests)
          "SUCCEEDED Pushed degraded"},
         {"a volume is missing from the snapshot", ALL_UPLOADED "manifests=true missing=logs",
          "SUCCEEDED Pushed partial"},
+        {"a volume could not be read", ALL_UPLOADED "manifests=true missing=logs error=x",
+         "SUCCEEDED Pushed partial unreadable"},
+        {"a skipped volume is released", SKIPPED, "running Pushing stop"},
+        {"its late upload does not count", SKIPPED UPLOADED "done=5", "running Pushing"},
     };
 
     scene_check(UPLOADING, rows, DC_LEN(rows), plan_push);
@@ -153,11 +181,44 @@ TEST(a_temporary_pvc_is_deleted_after_its_last_reader)
         {"no reader is left", "copy=true", "SUCCEEDED Pushed delete-copy"},
         {"an agent still has it", "copy=true node=a", "SUCCEEDED Pushed"},
         {"a worker remains", "copy=true worker=true", "SUCCEEDED Pushed"},
-        {"the workload is not complete", "copy=true workload=true", "running Pushing"},
+        {"the workload is not complete", "copy=true workload=true",
+         "running Pushing delete-copy"},
+        {"the manifests come first", "copy=true workload=true all=true",
+         "running Pushing manifests"},
+        {"a failing volume gives up its PVC", "cleanup=true copy=true",
+         "pending Starting delete-copy"},
+        {"its agent stops first", "cleanup=true copy=true node=a stopped=false",
+         "pending Starting stop"},
+        {"its reader pod ends first", "cleanup=true copy=true reader=true",
+         "running Pushing end-reader released"},
+        {"its lock is removed first", "cleanup=true copy=true locked=true",
+         "pending Starting unlock"},
         {"the export has expired", "copy=true expired=true", "SUCCEEDED Pushed delete-export"},
     };
 
     scene_check(UPLOADED, rows, DC_LEN(rows), plan_push);
+}
+
+TEST(a_temporary_pvc_takes_quota_only_when_it_can_be_uploaded)
+{
+    static const struct scene_case rows[] = {
+        {"no quota", "holds=true unreserved=true", "pending Copying copy"},
+        {"ample quota", "room=ample holds=true", "pending Copying copy"},
+        {"the first PVC fits", "room=tight holder=x", "pending Copying copy"},
+        {"a second one barely fits", "room=tight holds=true", "running Pushing deferred=160"},
+        {"the previous PVC is still charged", "room=taken", "running Pushing deferred=160"},
+        {"another export has the quota", "room=taken holder=x",
+         "running WaitingForQuota deferred=160"},
+        {"both have a part of it", "room=taken holder=x holds=true",
+         "running Pushing deferred=160"},
+        {"the quota is too small", "room=exceeded holds=true", "pending Copying copy"},
+        {"the destination comes first", "room=tight unreserved=true",
+         "running Pushing reserve"},
+        {"the PVC exists", "room=taken uncopied=false", "pending Starting start"},
+        {"it was deleted during the upload", "room=taken node=a", "pending Copying stop"},
+    };
+
+    scene_check("uncopied=true workload=true", rows, DC_LEN(rows), plan_push);
 }
 
 #define COPY                                                                                  \
@@ -167,6 +228,8 @@ TEST(a_temporary_pvc_is_deleted_after_its_last_reader)
     "c#" DC_LABEL_TEMPORARY "=x "                                                             \
     "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'export-e'} " \
     "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_ANNOTATION_POPULATED_FROM "=n/x "
+
+#define UNBOUND "c.status=null c.spec.volumeName=null "
 
 static void observe_copy(struct scene *s)
 {
@@ -197,6 +260,9 @@ TEST(only_a_pvc_that_the_export_populated_is_its_own)
         {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", ""},
         {"an unbound PVC", "c.status=null", ""},
         {"a deleted PVC", "c" DELETING, ""},
+        {"it has no PV yet", UNBOUND, "has_own_copy"},
+        {"that PVC is being deleted", UNBOUND "c" DELETING, ""},
+        {"that PVC has another source", UNBOUND "c.spec.dataSourceRef.name=other", ""},
     };
 
     scene_check(COPY, rows, DC_LEN(rows), observe_copy);

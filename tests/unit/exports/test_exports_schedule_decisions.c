@@ -93,6 +93,7 @@ static void plan_schedule(struct scene *s)
                                 FLAG(child_waits),
                                 FLAG(awaits_sync),
                                 FLAG(has_credentials),
+                                .volume_error = dc_json_str(s->objects, "volume_error"),
                                 .locked = dc_json_str(s->objects, "locked"),
                                 .locked_until_s = 7200};
     struct dc_ex_schedule_plan p = {0};
@@ -188,6 +189,9 @@ TEST(a_schedule_is_ready_only_with_a_recent_complete_backup)
     static const struct scene_case rows[] = {
         {"no complete backup", "has_backup=false", "rest OnSchedule prune"},
         {"a volume is missing", "missing=d", "rest Incomplete prune"},
+        {"a volume could not be read", "missing=d volume_error=EIO says=EIO",
+         "rest Incomplete prune"},
+        {"a problem outranks that", "missing=d volume_error=EIO problem=P", "rest P prune"},
         {"a problem outranks a missing volume", "missing=d problem=P", "rest P prune"},
         {"at the deadline", "now_s=7200", "rest OnSchedule good prune"},
         {"after the deadline", "now_s=7201 says='02:00:00Z, and the schedule'",

@@ -17,6 +17,7 @@ static void build_request(struct scene *s, struct dc_ex_sync_request *r)
                                        .export = scene_get(s, "e"),
                                        .zone = dc_json_text_or_empty(s->objects, "zone"),
                                        .drill = dc_json_at(s->objects, "drill"),
+                                       .copied = dc_json_at(s->objects, "copied"),
                                        .writing = dc_json_text_or_empty(s->objects, "writing"),
                                        .is_refused = dc_json_bool(s->objects, "refused"),
                                        .owns_url = dc_json_bool(s->objects, "owns"),
@@ -97,6 +98,8 @@ TEST(the_request_has_every_reason_to_keep_a_backup)
         {"a backup is being written", "writing=b", "+writing=b"},
         {"that backup was refused", "writing=b refused=true", ""},
         {"a drill is running", "drill.running.backup=a", "+in_use=a"},
+        {"copies are being populated", "copied=['y','z'] drill.running.backup=a",
+         "+in_use=y +in_use=z +in_use=a"},
         {"a lost backup", "e.status.lost=['z']", "+lost=z"},
         {"the stored size", BACKUP "storedBytes=5", "+stored_bytes=5"},
         {"an incremental backup", BACKUP "changesSince=z", "+continues"},
@@ -161,8 +164,8 @@ static void count_frees(struct scene *s)
 TEST(every_list_of_a_request_is_freed)
 {
     static const struct scene_case rows[] = {
-        {"with a hold", "e.spec.holds=['a']", "7"},
-        {"without a status", "e.status=null", "7"},
+        {"with a hold", "e.spec.holds=['a']", "8"},
+        {"without a status", "e.status=null", "8"},
     };
 
     scene_check(EXPORT, rows, DC_LEN(rows), count_frees);

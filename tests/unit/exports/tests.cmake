@@ -21,3 +21,4 @@ target_link_options(test_exports_drill_plan PRIVATE
     -Wl,--wrap=dc_ex_drill_observe_volume -Wl,--wrap=dc_ex_drill_find_leftovers)
 decant_scene_test(exports_contents decant_exports)
 decant_scene_test(exports_retention_wait decant_exports)
+decant_scene_test(exports_failing_volumes decant_exports)

@@ -410,6 +410,11 @@ int backups_fail_no_match(struct backups_store *store, struct dc_err *err)
                             "there is no finished backup %s, nor one of a schedule with that "
                             "name; decant backups list shows all",
                             name);
+    if (c->n == 0 && json_object_size(c->nested_backups) > 1)
+        return backups_fail(store, WRONG, err,
+                            "there is no backup at this URL, but %zu prefixes below it have "
+                            "some; add one of those that decant backups list shows",
+                            json_object_size(c->nested_backups));
     if (c->n == 0 && below)
         return backups_fail(
             store, WRONG, err,

@@ -202,6 +202,13 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         const enum cli_progress taken = get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
+        if (dc_json_str(entry, "volumeError")) {
+            (void)dc_buf_addf(
+                text, "backup %s is partial, because PVC %s could not be read: %s", name,
+                json_string_value(json_array_get(json_object_get(entry, "missingVolumes"), 0)),
+                dc_json_str(entry, "volumeError"));
+            return CLI_FAILED;
+        }
         const json_t *upload = find_blocked_upload(exports, export, name);
         const bool is_blocked = upload || has_unusable_destination(export, name);
         const bool is_awaited = will_store(export, snapshot);

@@ -293,11 +293,12 @@ bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot)
 
 static json_t *list_volumes(const json_t *child)
 {
+    dc_autojson json_t *volumes = dc_ex_list_included_volumes(child);
     json_t *names = json_array();
     const json_t *volume;
     size_t i;
 
-    json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
+    json_array_foreach (volumes, i, volume)
         (void)json_array_append(names, json_object_get(volume, "name"));
     return names;
 }
@@ -320,7 +321,7 @@ static json_t *build_backup_entry(const json_t *export, const json_t *child)
     const json_t *push = dc_json_at(child, "status.push");
 
     return json_pack(
-        "{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+        "{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* sO* ss* so* so}", "name",
         dc_json_at(child, "spec.source.name"), "changesSince",
         dc_json_at(child, "spec.destination.changesSince"), "manifests",
         json_object_get(push, "manifests"), "storedBytes", json_object_get(push, "storedBytes"),
@@ -330,7 +331,8 @@ static json_t *build_backup_entry(const json_t *export, const json_t *child)
         json_object_get(push, "lockedUntil"), "schedule",
         dc_json_at(export, "status.storing.schedule"), "missingVolumes",
         json_object_get(push, "missingVolumes"), "losses", json_object_get(push, "losses"),
-        "leftOut", describe_left_out(child), "lastCopyOf", list_volumes(child));
+        "volumeError", dc_ex_get_volume_error(child), "leftOut", describe_left_out(child),
+        "lastCopyOf", list_volumes(child));
 }
 
 size_t dc_ex_list_limit(const json_t *export)

@@ -38,17 +38,38 @@ void dc_ex_sync_done(struct dc_ex_sync *y)
 
 /* --- When to sync --- */
 
+bool dc_ex_needs_sync(const json_t *export)
+{
+    return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||
+           dc_json_at(export, "spec.adoptFrom");
+}
+
+/* The latest backup is kept anyway, so a job that copies it need not cause a sync. */
+static json_t *list_older_copied_backups(const struct dc_ex_syncing *s)
+{
+    const json_t *list = dc_json_at(s->export, "status.snapshots");
+    const json_t *latest = json_array_get(list, json_array_size(list) - 1);
+    json_t *names = json_array(), *name;
+    size_t i;
+
+    json_array_foreach (s->copied, i, name)
+        if (!json_equal(name, json_object_get(latest, "name")))
+            (void)json_array_append(names, name);
+    return names;
+}
+
 /*
  * Returns the values whose change triggers a sync. For drills the ID and backup name suffice,
  * because one of them changes with every result.
  */
 static json_t *describe_sync_inputs(const struct dc_ex_syncing *s)
 {
-    return json_pack("{sb sb sb sI ss sI ss sO*}", "expires", dc_ex_may_expire(s), "failing",
+    return json_pack("{sb sb sb sI ss sI ss so sO*}", "expires", dc_ex_may_expire(s), "failing",
                      s->cannot_store, "refused", s->is_refused, "generation",
                      (json_int_t)dc_json_int(s->export, "metadata.generation"), "zone", s->zone,
                      "drill", (json_int_t)dc_json_int(s->drill, "id"), "read",
-                     dc_json_text_or_empty(s->drill, "running.backup"), "adopted",
+                     dc_json_text_or_empty(s->drill, "running.backup"), "copied",
+                     list_older_copied_backups(s), "adopted",
                      dc_ex_may_adopt(s) ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
 }
 
@@ -205,7 +226,8 @@ bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct 
         dc_ex_record_failure(&y->failure, v, dc_ex_push_reason(failure->reason),
                              failure->message);
         bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
-        y->due_s = y->failure.retry_s + n;
+        if (dc_ex_needs_sync(export) || y->answer->n_unfinished == 0)
+            y->due_s = y->failure.retry_s + n;
     } else {
         dc_ex_forget_failure(&y->failure);
     }

@@ -45,12 +45,13 @@ struct dc_ex_syncing {
     const json_t *export;
     struct dc_ex_sync *memory;
     struct dc_ex_bucket *bucket;
-    const char *marker;  /* The name of the schedule's owner marker in the bucket. */
-    const char *zone;    /* The time zone, or "" for UTC. */
-    const json_t *drill; /* The new status.drill. */
-    const char *writing; /* The snapshot that is being stored, or "". */
-    bool is_refused;     /* The prefix for that snapshot is already in use. */
-    bool cannot_store;   /* The cause may also make the existing backups unreadable. */
+    const char *marker;   /* The name of the schedule's owner marker in the bucket. */
+    const char *zone;     /* The time zone, or "" for UTC. */
+    const json_t *drill;  /* The new status.drill. */
+    const json_t *copied; /* The names of the backups that PVCs are copying. */
+    const char *writing;  /* The snapshot that is being stored, or "". */
+    bool is_refused;      /* The prefix for that snapshot is already in use. */
+    bool cannot_store;    /* The cause may also make the existing backups unreadable. */
     bool owns_url;
     bool may_delete;
     bool is_retention_applied; /* The rules of the spec are in force (retention_wait.h). */
@@ -63,6 +64,11 @@ void dc_ex_sync_drop_answer(struct dc_ex_sync *y);
 bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
                                 struct dc_ex_bucket *bucket, struct dc_outcome *out);
 
+/*
+ * Whether the spec can require changes in the bucket. Otherwise a sync only refreshes the status
+ * and removes abandoned backups, which the credentials need not allow.
+ */
+bool dc_ex_needs_sync(const json_t *export);
 /* Returns whether the bucket has been listed since the last backup and change of the spec. */
 bool dc_ex_sync_is_current(const json_t *export, const struct dc_ex_sync *y);
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s);

@@ -66,7 +66,9 @@ struct dc_ex_scheduled {
     /* From the list of backups. */
     const char *last;    /* The latest backup, or "". */
     const char *missing; /* A PVC that the latest backup lacks, or "". */
-    const char *locked;  /* An outdated backup that is still locked; otherwise "" or NULL. */
+    /* Why that PVC could not be read, or NULL if its snapshot was missing. */
+    const char *volume_error;
+    const char *locked; /* An outdated backup that is still locked; otherwise "" or NULL. */
     int64_t locked_until_s;
     bool has_backup;    /* A complete backup has been stored. */
     int64_t deadline_s; /* When the next backup becomes overdue. */
@@ -118,5 +120,5 @@ bool dc_ex_has_owned_url(const json_t *export);
  * VolumeExport with that UID in this cluster, or NULL.
  */
 bool dc_ex_may_replace_owner(const json_t *export, const char *uid, const json_t *owner);
-/* Returns true if retention may run. `is_recovering` is true while a PVC waits for a backup. */
+/* Returns true if retention may run. `is_recovering` is true while a PVC waits for its own data. */
 bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recovering);

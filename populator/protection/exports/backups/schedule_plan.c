@@ -113,6 +113,10 @@ static void describe_health(const struct dc_ex_scheduled *o, bool failed,
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
         dc_plan_condition(&p->condition, false, "Waiting", "snapshot %s is not stored yet: %s",
                           o->storing, o->message);
+    else if (o->volume_error && !o->problem[0])
+        dc_plan_condition(&p->condition, false, "Incomplete",
+                          "the latest backup, %s, lacks PVC %s, which could not be read: %s",
+                          o->last, o->missing, o->volume_error);
     else if (o->missing[0] && !o->problem[0])
         dc_plan_condition(
             &p->condition, false, "Incomplete",

@@ -54,6 +54,7 @@ void dc_ex_sync_request_done(struct dc_ex_sync_request *r)
     free(r->known);
     free(r->message.known);
     free(r->message.lost);
+    free(r->message.in_use);
     free(r->message.adopt_from);
     free(r->message.holds);
     free(r->retention.volumes_to_forget);
@@ -125,6 +126,17 @@ static void add_known_backups(const json_t *list, const json_t *holds,
     }
 }
 
+/* The view owns the array. */
+static const json_t *list_backups_in_use(const struct dc_ex_syncing *s)
+{
+    json_t *names = s->copied ? json_deep_copy(s->copied) : json_array();
+    json_t *tested = dc_json_at(s->drill, "running.backup");
+
+    if (tested)
+        (void)json_array_append(names, tested);
+    return dc_view_hold(s->view, names);
+}
+
 void dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *status,
                               struct dc_ex_sync_request *r)
 {
@@ -132,15 +144,12 @@ void dc_ex_build_sync_request(const struct dc_ex_syncing *s, const json_t *statu
     const bool adopts = is_adopting(s);
     Decant__V1alpha1__SyncBackupsRequest *m = &r->message;
 
-    *r = (struct dc_ex_sync_request){
-        .message = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT,
-        .retention = DECANT__V1ALPHA1__RETENTION__INIT,
-        .read = dc_ex_cast_away_const(dc_json_str(s->drill, "running.backup"))};
+    *r = (struct dc_ex_sync_request){.message = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT,
+                                     .retention = DECANT__V1ALPHA1__RETENTION__INIT};
     m->owner = dc_ex_cast_away_const(dc_uid(s->export));
     m->owner_name = dc_ex_format_owner_name(s->export, r->owner_name);
     m->schedule = dc_ex_cast_away_const(dc_ex_source_name(s->export));
-    m->in_use = &r->read;
-    m->n_in_use = r->read != NULL;
+    SET_TEXTS(*m, in_use, list_backups_in_use(s));
     m->writing = dc_ex_cast_away_const(s->is_refused ? "" : s->writing);
     m->deletes = s->may_delete && dc_ex_may_expire(s);
     m->lists_releases = true;

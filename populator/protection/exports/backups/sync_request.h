@@ -12,7 +12,6 @@ struct dc_ex_sync_request {
     uint32_t periods[DC_PERIODS];
     int64_t changes_s[DC_ZONE_CHANGES];
     int32_t offsets_s[DC_ZONE_CHANGES];
-    char *read;
     char owner_name[DC_EX_OWNER_NAME_SIZE];
 };
 

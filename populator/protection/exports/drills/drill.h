@@ -34,9 +34,10 @@ struct dc_ex_drill {
     const json_t *export;
     struct dc_ex_drill_memory *memory;
     struct dc_ex_bucket *bucket;
-    const char *marker;  /* The name of the schedule's owner marker in the bucket. */
-    json_t *list;        /* The new status.snapshots, where results are recorded. */
-    const json_t *child; /* The VolumeExport that is storing a backup, or NULL. */
+    const char *marker;    /* The name of the schedule's owner marker in the bucket. */
+    json_t *list;          /* The new status.snapshots, where results are recorded. */
+    const json_t *child;   /* The VolumeExport that is storing a backup, or NULL. */
+    bool is_quota_awaited; /* Some backup in the namespace waits for quota. */
 
     json_t *status; /* The new status.drill, or NULL if drills are disabled. */
     int64_t restored_s, due_s;

@@ -209,7 +209,8 @@ static bool has_waiting_backup(const struct dc_ex_drill *d, const char *reason)
 
 static bool is_backup_stuck(const struct dc_ex_drill *d)
 {
-    return has_waiting_backup(d, "CopyFailed") || has_waiting_backup(d, "CopyStalled");
+    return d->is_quota_awaited || has_waiting_backup(d, "CopyFailed") ||
+           has_waiting_backup(d, "CopyStalled");
 }
 
 /*

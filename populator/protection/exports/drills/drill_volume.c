@@ -11,6 +11,7 @@
 
 #include "backup_manifests/volumes.h"
 #include "exports/bucket_layout.h"
+#include "exports/reader/substitute_classes.h"
 #include "runtime/storage/new_claim.h"
 
 const char *dc_ex_drill_name(const json_t *export, int64_t id, int64_t volume,
@@ -57,17 +58,29 @@ static json_t *make_labels(const json_t *export)
                      DC_LABEL_TEMPORARY, "true", DC_LABEL_DRILL_OF, dc_uid(export));
 }
 
+/* Returns the StorageClass that provisions volumes like the PVC's, or NULL. */
+static const char *find_class_like(struct dc_view *v, const json_t *claim)
+{
+    if (!dc_ex_needs_substitute_class(v, claim))
+        return dc_json_str(claim, "spec.storageClassName");
+    const json_t *pv = dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+    const json_t *classes =
+        dc_ex_list_substitute_classes(v, dc_json_text_or_empty(pv, "spec.csi.driver"), pv);
+
+    return dc_json_str(json_array_get(classes, 0), "metadata.name");
+}
+
 /* Returns the StorageClass for the test PVC, or NULL for the cluster's default. */
 static const char *choose_class(struct dc_view *v, const json_t *export, const json_t *volume)
 {
     const char *class = dc_json_str(export, "spec.drill.storageClassName");
+    const json_t *claim =
+        dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), dc_json_str(volume, "name"));
 
-    if (!class)
-        class = dc_json_str(
-            dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), dc_json_str(volume, "name")),
-            "spec.storageClassName");
     if (class)
         return class[0] ? class : NULL;
+    if (claim)
+        return find_class_like(v, claim);
     dc_autojson json_t *original = dc_recovery_original(json_object_get(volume, "claim"));
     return dc_json_str(
         dc_view_get(v, DC_KUBE_STORAGECLASS, NULL, dc_json_str(original, "storageClassName")),

@@ -524,6 +524,30 @@ static json_t *make_import(const json_t *export, const json_t *volume)
 }
 
 /*
+ * Writes the line that lists the missing volumes. The skipped ones come first and are never
+ * truncated, because the owner marker lists them as part of the backup.
+ */
+static void add_missing_volumes(struct dc_buf *text, const json_t *export, const char *others)
+{
+    const char *before = dc_json_at(export, "status.push.missingVolumes")
+                             ? DC_MANIFESTS_PARTIAL
+                             : "# This backup lacks these volumes, which are not PVCs: ";
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume) {
+        if (!dc_ex_is_skipped(volume))
+            continue;
+        (void)dc_buf_addf(text, "%s%s", before, dc_json_text_or_empty(volume, "name"));
+        before = ", ";
+    }
+    if (others)
+        (void)dc_buf_addf(text, "%s%.*s", before, (int)strcspn(others, "\r\n"), others);
+    if (others || dc_ex_get_volume_error(export))
+        (void)dc_buf_adds(text, "\n");
+}
+
+/*
  * Writes warnings as YAML comments, since the backup may be all that its reader has. The caller
  * checks for buffer overflow.
  */
@@ -538,12 +562,7 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
     const json_t *content;
     size_t i;
 
-    if (missing)
-        (void)dc_buf_addf(text, "%s%.*s\n",
-                          dc_json_at(export, "status.push.missingVolumes")
-                              ? DC_MANIFESTS_PARTIAL
-                              : "# This backup lacks these volumes, which are not PVCs: ",
-                          (int)strcspn(missing, "\r\n"), missing);
+    add_missing_volumes(text, export, missing);
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
         (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
     if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_ROLLING))
@@ -598,16 +617,25 @@ static void grow_to_fit_files(json_t *claim, const json_t *volume)
         (void)dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
 }
 
+static bool is_skipped_claim(const json_t *export, const json_t *definition)
+{
+    return dc_json_text_is(definition, "kind", "PersistentVolumeClaim") &&
+           dc_ex_is_skipped(dc_json_find(dc_json_at(export, "status.push.volumes"), "name",
+                                         dc_name(definition)));
+}
+
 static json_t *collect_objects(const json_t *export)
 {
-    dc_autojson json_t *all = json_array();
-    const json_t *volumes = dc_json_at(export, "status.push.volumes"), *item;
+    dc_autojson json_t *all = json_array(), *volumes = dc_ex_list_included_volumes(export);
+    const json_t *item;
     size_t i;
 
     json_array_foreach (volumes, i, item)
         if (json_array_append_new(all, make_import(export, item)) != 0)
             return NULL;
     json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
+        if (is_skipped_claim(export, item))
+            continue;
         json_t *object = json_deep_copy(item);
         const json_t *volume =
             dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));

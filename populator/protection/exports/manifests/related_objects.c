@@ -320,8 +320,8 @@ bool dc_ex_gather_application(struct dc_view *v, const json_t *export,
 bool dc_ex_accept_manifests(const json_t *export, const struct dc_buf *text,
                             struct dc_ex_application *a)
 {
-    const json_t *stored = dc_json_at(export, "status.push.volumes"), *volume;
-    dc_autojson json_t *found = NULL;
+    dc_autojson json_t *stored = dc_ex_list_included_volumes(export), *found = NULL;
+    const json_t *volume;
     struct dc_err ignored = {0};
     size_t i;
 

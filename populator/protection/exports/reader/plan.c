@@ -77,6 +77,14 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
     }
     if (!o->exists && dc_ex_waits_for_retry(o, p))
         return;
+    if (o->needs_other_class) {
+        dc_ex_plan_report(
+            p, DC_EX_PENDING, "Copying",
+            "PVC %s cannot be populated from %s, so another StorageClass is tried", o->claim,
+            o->snapshot);
+        p->action = DC_EX_DELETE_COPY;
+        return;
+    }
     if (o->copy_has_failed)
         dc_ex_plan_report(p, DC_EX_PENDING, "CopyFailed",
                           "PVC %s cannot be populated from %s: %s", o->claim, o->snapshot,
@@ -92,7 +100,7 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
                           o->copy_trouble);
     else
         dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
-                          "PVC %s is being populated from %s; it is deleted with the export",
+                          "PVC %s is being populated from %s; it is deleted after use",
                           o->claim, o->snapshot);
     p->wake_s = o->now_s + COPY_S;
     if (!o->exists)

@@ -18,6 +18,7 @@
 #include "exports/controller.h"
 #include "plan/observed_volume.h"
 #include "shared/reader_pod/reader_request.h"
+#include "shared/volumes/quota.h"
 #include "shared/worker_pod/worker_pod.h"
 
 #define DC_EX_TEXT_SIZE 640
@@ -79,7 +80,9 @@ struct dc_ex_observed {
     bool has_own_copy;        /* We created the PVC from a snapshot and may delete it. */
     /* The volume mounts a snapshot whose source volume may be gone, so it must not be read. */
     bool is_broken_view;
-    bool copy_is_late;       /* The temporary PVC has made no progress for hours. */
+    bool copy_is_late; /* The temporary PVC has made no progress for hours. */
+    /* The temporary PVC cannot be populated, but another StorageClass may work. */
+    bool needs_other_class;
     const char *unsupported; /* Why the volume cannot be exported, or "". */
     const char *user;        /* A pod that uses the PVC, or "". */
 
@@ -106,6 +109,8 @@ struct dc_ex_observed {
     bool awaits_pods;
     enum dc_ex_confirmation confirmation;
     int64_t stored_s; /* When the upload finished, or 0. */
+    bool is_skipped;  /* The volume could not be read, and the backup goes on without it. */
+    enum dc_quota_room room; /* For the temporary PVC of a WorkloadSnapshot's volume. */
 
     /* The failure of the last attempt. */
     const char *failure, *failure_text; /* `failure` is "" if there was none. */
@@ -151,6 +156,8 @@ struct dc_ex_plan {
     const char *node; /* The node to record in the status. */
     int64_t generation;
     int64_t wake_s; /* When to reconcile again at the latest. */
+    /* Why the volume lets the export's other volumes go first. */
+    enum { DC_EX_NOT_DEFERRED, DC_EX_AWAITS_QUOTA, DC_EX_KEEPS_FAILING } deferral;
 };
 
 /* Initialises a plan with no action and the reason "Starting". */

@@ -9,13 +9,16 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/num.h"
 #include "exports/bucket_layout.h"
+#include "exports/reader/substitute_classes.h"
 #include "exports/reader/volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
+#include "runtime/storage/volume_snapshots.h"
 
 /* A copy that makes no progress for this long is reported as stalled. */
 #define STALL_S (3 * 3600)
@@ -119,10 +122,52 @@ static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *
                claim);
 }
 
-void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+/* --- A substitute for the StorageClass --- */
+
+/* Returns the index of the StorageClass that follows `name`, or 0. */
+static size_t find_next_class(const json_t *classes, const char *name)
 {
-    (void)(dc_ex_has_workload_source(x->object) ? observe_workload(x, volume)
-                                                : observe_snapshot(x, volume));
+    for (size_t i = 1; i < json_array_size(classes); i++)
+        if (strcmp(dc_name(json_array_get(classes, i - 1)), name) == 0)
+            return i;
+    return 0;
+}
+
+/* Tries the substitutes in turn. The error of the last one is reported. */
+static void choose_substitute_class(struct dc_view *v, const char *ns,
+                                    struct dc_ex_volume *volume)
+{
+    const json_t *snapshot = dc_view_get(v, DC_KUBE_SNAPSHOT, ns, volume->copy.snapshot);
+    const json_t *content =
+        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
+                    dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
+    const char *driver = dc_json_str(content, "spec.driver");
+    const char *used = dc_json_text_or_empty(volume->claim, "spec.storageClassName");
+    struct dc_ex_observed *o = &volume->observed;
+    struct dc_ex_memory *m = volume->memory;
+
+    if (!driver) {
+        (void)record_obstacle(volume, "SourceNotFound",
+                              "waiting for VolumeSnapshot %s, which is missing or not bound",
+                              volume->copy.snapshot);
+        return;
+    }
+    const json_t *classes =
+        dc_ex_list_substitute_classes(v, driver, dc_find_snapshot_source(v, content));
+
+    o->needs_other_class = o->has_own_copy && (o->copy_has_failed || o->copy_is_late) &&
+                           find_next_class(classes, used) > 0;
+    if (o->needs_other_class)
+        (void)snprintf(m->failed_class, sizeof m->failed_class, "%s", used);
+    volume->copy.class = json_array_get(classes, find_next_class(classes, m->failed_class));
+    if (!volume->copy.class)
+        (void)record_obstacle(
+            volume, "Unsupported",
+            "the snapshot of %s cannot be restored: the PVC has no StorageClass that "
+            "provisions "
+            "volumes, and CSI driver %s has none that can restore it. Create a StorageClass "
+            "for that driver, with the same Secrets as the PV",
+            volume->name, driver);
 }
 
 /* --- The temporary PVC --- */
@@ -153,7 +198,7 @@ int64_t dc_ex_get_copy_progress_time(struct dc_view *v, const json_t *export)
     return latest_s;
 }
 
-void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
+static void observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const json_t *population = find_population(v, volume->claim);
     const int64_t progress_s = DC_MAX(dc_time_s(volume->claim, "metadata.creationTimestamp"),
@@ -166,6 +211,17 @@ void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
     if (volume->observed.copy_has_failed ||
         dc_json_text_is(population, "status.lastError", message))
         volume->observed.copy_trouble = message;
+}
+
+void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const bool has_source = dc_ex_has_workload_source(x->object) ? observe_workload(x, volume)
+                                                                 : observe_snapshot(x, volume);
+
+    if (volume->observed.exists)
+        observe_fill(x->view, volume);
+    if (has_source && dc_ex_needs_substitute_class(x->view, volume->copy.claim))
+        choose_substitute_class(x->view, dc_namespace(x->object), volume);
 }
 
 static json_t *make_metadata(const json_t *export, const char *id)
@@ -187,9 +243,11 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
  * Requests ReadOnlyMany if the snapshot must be mounted in place to keep its metadata, which
  * avoids a copy. The volume populator decides whether the PVC really is such a view.
  */
-static const char *choose_access_mode(struct dc_view *v, const json_t *source)
+static const char *choose_access_mode(struct dc_view *v, const struct dc_ex_volume *volume)
 {
-    const struct dc_storage_traits traits = dc_lookup_class_traits(v, dc_class_of(v, source));
+    const json_t *source = volume->copy.claim;
+    const struct dc_storage_traits traits = dc_lookup_class_traits(
+        v, volume->copy.class ? volume->copy.class : dc_class_of(v, source));
 
     return !dc_json_text_is(source, "spec.volumeMode", "Block") &&
                    dc_should_read_through_view(&traits, true)
@@ -197,13 +255,14 @@ static const char *choose_access_mode(struct dc_view *v, const json_t *source)
                : "ReadWriteOnce";
 }
 
-/* Builds a PVC like the snapshot's original, enlarged to restoreSize if necessary. */
-static json_t *make_claim(struct dc_view *v, const json_t *export,
-                          const struct dc_ex_volume *volume)
+/* The PVC is like the snapshot's original, enlarged to restoreSize if necessary. */
+json_t *dc_ex_build_copy(const struct dc_ex_export *x, const struct dc_ex_volume *volume)
 {
     const json_t *source = volume->copy.claim, *size = volume->copy.size;
     const json_t *requests = dc_json_at(source, "spec.resources.requests");
-    dc_autojson json_t *metadata = make_metadata(export, volume->id);
+    dc_autojson json_t *metadata = make_metadata(x->object, volume->id);
+    json_t *class = volume->copy.class ? dc_json_at(volume->copy.class, "metadata.name")
+                                       : dc_json_at(source, "spec.storageClassName");
     const char *least = json_string_value(size);
     uint64_t bytes = 0;
 
@@ -212,10 +271,9 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
         size = json_object_get(requests, "storage");
     (void)dc_json_put(metadata, "annotations",
                       json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true"));
-    json_t *spec = json_pack("{sO* sO* s[s] so so}", "storageClassName",
-                             dc_json_at(source, "spec.storageClassName"), "volumeMode",
+    json_t *spec = json_pack("{sO* sO* s[s] so so}", "storageClassName", class, "volumeMode",
                              dc_json_at(source, "spec.volumeMode"), "accessModes",
-                             choose_access_mode(v, source), "resources",
+                             choose_access_mode(x->view, volume), "resources",
                              dc_build_storage_request(json_deep_copy(size)), "dataSourceRef",
                              dc_build_data_source(DC_KUBE_CLONE, volume->id));
 
@@ -227,8 +285,7 @@ void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume
 {
     out->step = DC_EX_STEP_COPY;
     if (dc_view_get(x->view, DC_KUBE_CLONE, dc_namespace(x->object), volume->id))
-        dc_create_claim(x->view, volume->copy.claim, make_claim(x->view, x->object, volume),
-                        out);
+        dc_create_claim(x->view, volume->copy.claim, dc_ex_build_copy(x, volume), out);
     else
         dc_create(out, DC_KUBE_CLONE, make_clone(x->object, volume));
 }

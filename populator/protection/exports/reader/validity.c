@@ -16,10 +16,15 @@
 
 /* --- The PVC --- */
 
-bool dc_ex_is_filled_copy(const struct dc_ex_volume *volume)
+static bool requests_copy(const struct dc_ex_volume *volume)
 {
     return dc_json_text_is(volume->claim, "spec.dataSourceRef.kind", "Clone") &&
-           dc_json_text_is(volume->claim, "spec.dataSourceRef.name", volume->id) &&
+           dc_json_text_is(volume->claim, "spec.dataSourceRef.name", volume->id);
+}
+
+bool dc_ex_is_filled_copy(const struct dc_ex_volume *volume)
+{
+    return requests_copy(volume) &&
            dc_judge_claim_data(volume->claim, volume->volume) == DC_DATA_PRESENT;
 }
 
@@ -43,12 +48,16 @@ void dc_ex_judge_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume
     /* The PV's claimRef must point back to this PVC. */
     o->bound = o->exists && dc_json_text_is(volume->claim, "status.phase", "Bound") &&
                dc_json_text_is(volume->volume, "spec.claimRef.uid", dc_uid(volume->claim));
-    if (!o->bound)
-        return;
-    o->has_own_copy = !dc_ex_has_pvc_source(x->object) && dc_ex_is_filled_copy(volume) &&
+    /* A PVC that has a PV may be deleted only if that contains the snapshot's data. */
+    const bool has_no_other_data =
+        o->bound ? dc_ex_is_filled_copy(volume)
+                 : o->exists && !dc_json_str(volume->claim, "spec.volumeName") &&
+                       requests_copy(volume);
+
+    o->has_own_copy = !dc_ex_has_pvc_source(x->object) && has_no_other_data &&
                       dc_is_owned_by(volume->claim, x->object) &&
                       dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
-    o->is_broken_view = is_broken_view(x->view, volume);
+    o->is_broken_view = o->bound && is_broken_view(x->view, volume);
 }
 
 /* --- Workers --- */

@@ -39,10 +39,8 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
     dc_ex_judge_claim(x, volume);
-    if (copies && !o->exists)
+    if (copies && !o->bound)
         dc_ex_observe_copy(x, volume);
-    else if (copies && !o->bound)
-        dc_ex_observe_fill(x->view, volume);
     if (!o->bound)
         return;
     if (copies && !dc_ex_is_filled_copy(volume))
@@ -273,7 +271,8 @@ void dc_ex_apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volum
     if (action == DC_EX_COPY)
         dc_ex_copy_snapshot(x, volume, out);
     else if (action == DC_EX_STOP)
-        dc_ex_stop(x->view, &volume->agent, volume->id, volume->plan.generation, false, out);
+        dc_ex_stop(x->view, &volume->agent, volume->id, volume->plan.generation,
+                   volume->observed.is_skipped, out);
     else if (action == DC_EX_LOCK)
         dc_read_lock_acquire(&lock, DC_KUBE_VOLUMEEXPORT, x->object, out);
     else if (action == DC_EX_UNLOCK)

@@ -11,6 +11,7 @@
 #include "base/volume/volume_content.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/plan.h"
+#include "runtime/storage/storage_class.h"
 #include "shared/agent_client/agent_bundles.h"
 #include "shared/agent_client/remote_source.h"
 
@@ -35,6 +36,26 @@ struct dc_ex_reader_memory {
     char pod_uid[DC_UID_SIZE];
     bool is_root;
     struct dc_copy_certificate *certificate; /* Owned. NULL until it is issued. */
+};
+
+enum dc_ex_culprit {
+    DC_EX_NO_CULPRIT,
+    DC_EX_BAD_VOLUME,
+    DC_EX_BAD_DESTINATION,
+    DC_EX_CULPRITS
+};
+
+/* A failure that outlasts the single attempts to store a volume; see failing_volumes.h. */
+struct dc_ex_trouble {
+    enum dc_ex_culprit culprit;      /* Of the last failure. */
+    int64_t last_s;                  /* When that failure was last seen. */
+    bool is_in_outage;               /* The destination was failing in the last reconcile. */
+    int64_t since_s[DC_EX_CULPRITS]; /* Since when each has been failing, or 0. */
+    bool is_overdue;
+    bool is_paused; /* The overdue volume has to do without a temporary PVC. */
+    char reason[64], text[DC_EX_TEXT_SIZE];
+    /* How far the current attempt, and the best one, have read the volume. */
+    uint64_t read_bytes, furthest_bytes;
 };
 
 /* One volume's state that is not stored in the API server. */
@@ -89,6 +110,9 @@ struct dc_ex_memory {
     } transfer;
 
     struct dc_ex_failure failure;
+    struct dc_ex_trouble trouble;
+    /* The last substitute StorageClass that could not restore the snapshot, or "". */
+    char failed_class[DC_CLASS_NAME_SIZE];
 };
 
 /*
@@ -137,7 +161,8 @@ struct dc_ex_volume {
     struct {
         const char *snapshot;       /* The VolumeSnapshot's name. */
         const json_t *size, *claim; /* Its restoreSize, and its original PVC. */
-    } copy;                         /* Set while the temporary PVC has yet to be created. */
+        const json_t *class;        /* A substitute for that PVC's StorageClass, or NULL. */
+    } copy;                         /* Set while the temporary PVC is not bound. */
     char unsupported[384], snapshot[300], obstacle[DC_EX_TEXT_SIZE];
 };
 
@@ -179,12 +204,12 @@ bool dc_ex_handle_step_response(struct dc_view *v, const json_t *export,
 /* Returns the source WorkloadSnapshot, or NULL if there is none that can be exported. */
 const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export);
 /*
- * Finds the snapshot for a temporary PVC that does not exist yet, or the reason why it cannot
- * be created.
+ * For a temporary PVC that is not bound, finds its snapshot, and the reason why it cannot be
+ * created or populated.
  */
 void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume);
-/* Finds out why a temporary PVC is not bound yet. */
-void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume);
+/* Builds the temporary PVC, after dc_ex_observe_copy() has found no obstacle. */
+json_t *dc_ex_build_copy(const struct dc_ex_export *x, const struct dc_ex_volume *volume);
 /* Returns when any temporary PVC of a WorkloadSnapshot's export last received data, or 0. */
 int64_t dc_ex_get_copy_progress_time(struct dc_view *v, const json_t *export);
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
@@ -246,7 +271,7 @@ void dc_ex_explain_delays(struct dc_ex_export *x);
 
 /*
  * Returns the volume whose state represents the export: the first that is blocked or slow to
- * attach, else pending, else working, else queued, else the first.
+ * attach, else pending, else working, else queued, else deferred, else the first.
  */
 const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x);
 /*

@@ -11,12 +11,15 @@
 
 #include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/manifests/manifest_header.h"
 #include "exports/manifests/manifests.h"
 #include "exports/manifests/related_objects.h"
 #include "exports/transfer/bucket_calls.h"
+#include "exports/transfer/copy_quota.h"
+#include "exports/transfer/failing_volumes.h"
 #include "exports/transfer/object_lock.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
@@ -32,27 +35,12 @@ struct push_state {
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
     enum prefix_reservation reservation;
-    int64_t complete_s; /* When the manifests were stored, or 0. */
-    unsigned losses;    /* The verdict in the manifests. */
+    bool has_bucket_failed; /* The last step that concerns no single volume has failed. */
+    int64_t complete_s;     /* When the manifests were stored, or 0. */
+    unsigned losses;        /* The verdict in the manifests. */
     struct dc_ex_application application;
     bool found_manifests; /* The prefix already contains different manifests. */
 };
-
-/*
- * Reserves the prefix only once all temporary PVCs are bound, so that a failed copy leaves
- * nothing in the bucket.
- */
-static void defer_prefix_reservation(struct dc_ex_export *x)
-{
-    bool copies = false;
-
-    for (unsigned i = 0; i < x->n; i++)
-        copies =
-            copies || (!x->volumes[i].observed.bound && x->volumes[i].observed.stored_s == 0);
-    for (unsigned i = 0; copies && i < x->n; i++)
-        if (x->volumes[i].plan.action == DC_EX_RESERVE_PREFIX)
-            x->volumes[i].plan.action = DC_EX_NO_ACTION;
-}
 
 /* --- status.push --- */
 
@@ -99,6 +87,10 @@ static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
     dc_autojson json_t *made = describe_transfer(volume, before);
     bool is_new = dc_json_str(made, "completionTime") && !dc_json_str(before, "completionTime");
 
+    if (dc_ex_is_skipped(before))
+        return json_deep_copy(before);
+    if (volume->observed.is_skipped)
+        return json_pack("{ss ss}", "name", volume->name, "error", m->trouble.text);
     if (!made)
         made = json_object();
     (void)dc_json_put(made, "name", json_string(volume->name));
@@ -137,25 +129,32 @@ static unsigned average_progress(const json_t *volumes)
     return (unsigned)(sum / DC_MAX(json_array_size(volumes), 1u));
 }
 
-/*
- * Lists the PVCs that the snapshot lacks, or returns NULL. A recorded list is kept, because the
- * snapshot may be deleted before the export.
- */
-static json_t *list_missing_pvcs(const json_t *before, const json_t *snapshot)
+static void add_once(json_t *names, json_t *name)
 {
-    json_t *names = json_object_get(before, "missingVolumes"), *volume;
+    if (!dc_json_strings_contain(names, json_string_value(name)))
+        (void)json_array_append(names, name);
+}
+
+/*
+ * Lists the PVCs that were skipped, followed by those that the snapshot lacks, or returns NULL.
+ * Recorded names are kept, because the snapshot may be deleted before the export.
+ */
+static json_t *list_missing_pvcs(const json_t *before, const json_t *volumes,
+                                 const json_t *snapshot)
+{
+    dc_autojson json_t *names = json_array();
+    json_t *item;
     size_t i;
 
-    if (names)
-        return json_incref(names);
-    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume) {
-        if (!dc_snapshot_excludes_claim(volume))
-            continue;
-        if (!names)
-            names = json_array();
-        (void)json_array_append(names, json_object_get(volume, "name"));
-    }
-    return names;
+    json_array_foreach (volumes, i, item)
+        if (dc_ex_is_skipped(item))
+            add_once(names, json_object_get(item, "name"));
+    json_array_foreach (json_object_get(before, "missingVolumes"), i, item)
+        add_once(names, item);
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, item)
+        if (dc_snapshot_excludes_claim(item))
+            add_once(names, json_object_get(item, "name"));
+    return json_array_size(names) > 0 ? dc_steal(names) : NULL;
 }
 
 static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_ex_pushing *p)
@@ -180,7 +179,7 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
                      "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
                      sum_field(volumes, "resumedBytes"), "verifiedBytes",
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
-                     volumes, "missingVolumes", list_missing_pvcs(before, x->snapshot),
+                     volumes, "missingVolumes", list_missing_pvcs(before, volumes, x->snapshot),
                      "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
                      "completionTime", dc_time_to_json(complete_s), "objectsLeftOut",
                      complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL,
@@ -614,10 +613,14 @@ static void handle_response(struct dc_view *v, const json_t *export, struct push
         handle_existing_manifests(v, export, s, failure);
     else if (v->step == DC_EX_STEP_MANIFESTS || v->step == DC_EX_STEP_LOCKED_MANIFESTS)
         handle_manifests_response(v, s, failure);
+    if (v->step == DC_EX_STEP_CREDENTIALS)
+        s->has_bucket_failed = !s->bucket.has_credentials ||
+                               (s->has_bucket_failed && s->reservation == PREFIX_UNKNOWN);
+    else if (v->step == DC_EX_STEP_RESERVE)
+        s->has_bucket_failed = s->reservation == PREFIX_UNKNOWN;
 }
 
-static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
-                                            const struct push_state *s)
+static struct dc_ex_pushing observe_pushing(struct dc_ex_export *x, const struct push_state *s)
 {
     const json_t *export = x->object;
     struct dc_ex_pushing p = {.has_credentials = s->bucket.has_credentials,
@@ -627,13 +630,18 @@ static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x,
 
     for (unsigned i = 0; i < x->n; i++) {
         dc_ex_observe_transfer(export, i, &x->volumes[i]);
-        p.has_reader = p.has_reader || x->volumes[i].reader.state != DC_READER_NONE;
+        p.has_reader |=
+            !x->volumes[i].observed.is_skipped && x->volumes[i].reader.state != DC_READER_NONE;
     }
     if (p.is_workload) {
         p.needs_prefix =
             s->reservation < (p.all_stored ? PREFIX_FOR_MANIFESTS : PREFIX_FOR_VOLUMES);
         p.missing = json_string_value(
             json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
+        p.volume_error = dc_ex_get_volume_error(export);
+        p.has_bucket_failed = s->has_bucket_failed;
+        p.can_copy_again = x->snapshot != NULL;
+        dc_ex_observe_quota(x, &p);
         p.complete_s = dc_time_s(export, "status.push.completionTime");
         p.losses = dc_losses_from_json(dc_json_at(export, "status.push.losses"));
         if (p.complete_s == 0) {
@@ -682,10 +690,14 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
     dc_ex_observe(v, export, &s->volumes, &x);
 
     const struct dc_ex_pushing pushing = observe_pushing(&x, s);
-    for (unsigned i = 0; i < x.n; i++)
-        dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == 0, &x.volumes[i].plan);
-    defer_prefix_reservation(&x);
+    /* A skipped volume cannot store the manifests, because its agent may never release it. */
+    for (unsigned i = 0, first = 0; i < x.n; i++) {
+        first += i == first && x.volumes[i].observed.is_skipped;
+        dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == first, &x.volumes[i].plan);
+    }
     dc_ex_explain_delays(&x);
+    if (pushing.is_workload)
+        dc_ex_handle_failing_volumes(&x, &pushing);
     if (!dc_ex_has_unknown_volume(&x))
         dc_ex_report_push(&x, &pushing, out);
 

@@ -5,7 +5,8 @@
  *
  * Once the PVC is ready and the credentials are loaded, an agent uploads the volume, and
  * status.push records completion. The export is deleted spec.ttlDuration later. For a
- * WorkloadSnapshot, the prefix is reserved first, and the manifests are stored last.
+ * WorkloadSnapshot, the prefix is reserved first, and the manifests are stored last. In between,
+ * each volume is copied, uploaded and deleted independently of the others.
  */
 #pragma once
 #include "exports/reader/volume.h"
@@ -20,11 +21,20 @@ struct dc_ex_pushing {
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */
     bool is_workload;
     bool needs_prefix;   /* Ownership of the prefix has yet to be confirmed. */
-    bool all_stored;     /* The status shows every volume as uploaded. */
-    const char *missing; /* A PVC that the snapshot lacks, or NULL. */
-    int64_t complete_s;  /* When the manifests were stored, or 0. */
-    json_t *left_out;    /* The objects omitted from the manifests (borrowed). */
-    unsigned losses;     /* The verdict in the stored manifests; see chain/losses.h. */
+    bool all_stored;     /* The status shows every volume as uploaded or skipped. */
+    const char *missing; /* A PVC that the backup lacks, or NULL. */
+    const char
+        *volume_error;  /* Why that PVC could not be read, or NULL if the snapshot lacks it. */
+    int64_t complete_s; /* When the manifests were stored, or 0. */
+    json_t *left_out;   /* The objects omitted from the manifests (borrowed). */
+    unsigned losses;    /* The verdict in the stored manifests; see chain/losses.h. */
+
+    /* The last attempt to load the credentials or to reserve the prefix has failed. */
+    bool has_bucket_failed;
+    bool can_copy_again; /* The snapshot is still there. */
+    bool has_copy;       /* One of the export's temporary PVCs exists, or is being deleted. */
+    /* A temporary PVC of another export or of a drill, or NULL. */
+    const char *quota_holder;
 };
 
 /*
@@ -35,6 +45,9 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
                      bool is_first, struct dc_ex_plan *ret);
 void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing *p,
                        struct dc_outcome *out);
+
+/* Begins a new plan that releases the volume, and then deletes its temporary PVC. */
+void dc_ex_plan_cleanup(const struct dc_ex_observed *o, struct dc_ex_plan *ret);
 
 /*
  * A StartExport request without its volume. It borrows from the arguments of

@@ -10,11 +10,14 @@
 #include "chain/losses.h"
 #include "exports/bucket_layout.h"
 #include "exports/transfer/bucket_calls.h"
+#include "schedules/push_waits.h"
 
 /* The polling interval while an agent uploads a volume. */
 #define POLL_S 3
 /* The same while the agent publishes a confirmed upload. */
 #define PUBLISH_S 1
+/* The same while a volume waits for quota, in case the quotas had not been listed yet. */
+#define QUOTA_S 60
 
 /*
  * If a pod used the PVC during the upload, the upload may lack its writes and does not count as
@@ -28,7 +31,9 @@ void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_v
     o->verifies = m->transfer.verifies;
     o->confirmation = m->confirmation;
     o->stored_s = dc_time_s(dc_ex_transfer(export, index), "completionTime");
-    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated && !o->awaits_pods)
+    o->is_skipped = dc_ex_is_skipped(dc_ex_transfer(export, index));
+    if (o->stored_s == 0 && !o->is_skipped && o->served == DC_EX_STOPPED && !o->outdated &&
+        !o->awaits_pods)
         o->stored_s = m->transfer.done_s;
 }
 
@@ -62,6 +67,30 @@ static bool waits_for_destination(const struct dc_ex_observed *o, const struct d
     return true;
 }
 
+/*
+ * Under a quota, a temporary PVC is created only when it can be uploaded at once; see
+ * copy_quota.h. If the quota is too small, the API server's refusal explains that.
+ */
+static bool waits_for_quota(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                            struct dc_ex_plan *plan)
+{
+    if (o->room == DC_QUOTA_UNLIMITED || o->exists || o->node[0])
+        return false;
+    if (o->room != DC_QUOTA_TAKEN && (o->room != DC_QUOTA_TIGHT || !p->has_copy))
+        return waits_for_destination(o, p, plan);
+    if (p->quota_holder && !p->has_copy)
+        dc_ex_plan_report(plan, DC_EX_RUNNING, DC_EX_WAITING_FOR_QUOTA,
+                          "the namespace's quota has no room for a temporary PVC until other "
+                          "exports or drills have deleted theirs, such as PVC %s",
+                          p->quota_holder);
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "waiting for the previous temporary PVC to release its quota");
+    plan->deferral = DC_EX_AWAITS_QUOTA;
+    plan->wake_s = o->now_s + QUOTA_S;
+    return true;
+}
+
 static int64_t get_poll_interval(const struct dc_ex_observed *o)
 {
     if (o->confirmation == DC_EX_AWAITS_CONFIRMATION)
@@ -80,8 +109,9 @@ static bool waits_for_pods(const struct dc_ex_observed *o, struct dc_ex_plan *pl
 static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                           struct dc_ex_plan *plan)
 {
-    if (dc_ex_waits_for_claim(o, plan) || waits_for_pods(o, plan) ||
-        waits_for_destination(o, p, plan) || !dc_ex_plan_attach(o, get_poll_interval(o), plan))
+    if (waits_for_quota(o, p, plan) || dc_ex_waits_for_claim(o, plan) ||
+        waits_for_pods(o, plan) || waits_for_destination(o, p, plan) ||
+        !dc_ex_plan_attach(o, get_poll_interval(o), plan))
         return;
     if (o->verifies)
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Verifying",
@@ -98,13 +128,30 @@ static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pus
 static void end_reader(const struct dc_ex_observed *o, struct dc_ex_plan *plan)
 {
     dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
-                      "PVC %s is stored; waiting for its reader pod to terminate", o->claim);
+                      "waiting for the reader pod of PVC %s to terminate", o->claim);
     plan->node = "";
     if (o->reader.state != DC_READER_ENDING)
         plan->action = DC_EX_END_READER;
 }
 
-/* Plans for a volume that is uploaded while the manifests are not yet. */
+static void plan_deletion_of_copy(const struct dc_ex_observed *o, struct dc_ex_plan *plan)
+{
+    if (plan->action == DC_EX_NO_ACTION && o->has_own_copy && !o->node[0] && !o->worker.remains)
+        plan->action = DC_EX_DELETE_COPY;
+}
+
+void dc_ex_plan_cleanup(const struct dc_ex_observed *o, struct dc_ex_plan *ret)
+{
+    dc_ex_plan_begin(o, ret);
+    if (o->reader.state != DC_READER_NONE)
+        end_reader(o, ret);
+    else
+        dc_ex_plan_release(o, ret);
+    plan_deletion_of_copy(o, ret);
+    dc_ex_plan_read_lock(o, ret);
+}
+
+/* Plans for a volume that is uploaded or skipped while the manifests are not stored yet. */
 static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                            bool is_due, struct dc_ex_plan *plan)
 {
@@ -115,6 +162,7 @@ static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pu
     if (plan->action == DC_EX_NO_ACTION && is_due && !dc_ex_waits_for_retry(o, plan) &&
         !waits_for_destination(o, p, plan))
         plan->action = DC_EX_STORE_MANIFESTS;
+    plan_deletion_of_copy(o, plan);
 }
 
 static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
@@ -122,7 +170,12 @@ static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing 
 {
     char losses[DC_LOSSES_TEXT];
 
-    if (p->missing)
+    if (p->volume_error)
+        dc_ex_plan_report(plan, DC_EX_SUCCEEDED, "Pushed",
+                          "the backup is partial (see status.push.missingVolumes), because PVC "
+                          "%s could not be read: %s",
+                          p->missing, p->volume_error);
+    else if (p->missing)
         dc_ex_plan_report(
             plan, DC_EX_SUCCEEDED, "Pushed",
             "the backup is partial: the WorkloadSnapshot lacks PVC %s (see "
@@ -139,15 +192,14 @@ static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing 
             p->is_workload ? "all volumes and their manifests are stored at their destination"
                            : "the volume is stored at its destination");
     dc_ex_plan_end(o, p->expires_s, plan);
-    if (plan->action == DC_EX_NO_ACTION && o->has_own_copy && !o->node[0] && !o->worker.remains)
-        plan->action = DC_EX_DELETE_COPY;
+    plan_deletion_of_copy(o, plan);
 }
 
 void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                      bool is_first, struct dc_ex_plan *ret)
 {
     dc_ex_plan_begin(o, ret);
-    if (o->stored_s == 0)
+    if (o->stored_s == 0 && !o->is_skipped)
         plan_transfer(o, p, ret);
     else if (o->reader.state != DC_READER_NONE)
         end_reader(o, ret);

@@ -11,10 +11,24 @@
 #include "exports/reader/route.h"
 #include "runtime/storage/snapshot_trust.h"
 
-enum importance { IS_READY, IS_STORED, IS_QUEUED, IS_WORKING, IS_PENDING, IS_DELAYED };
+enum importance {
+    IS_SKIPPED,
+    IS_READY,
+    IS_STORED,
+    KEEPS_FAILING,
+    AWAITS_QUOTA,
+    IS_QUEUED,
+    IS_WORKING,
+    IS_PENDING,
+    IS_DELAYED
+};
 
 static enum importance rank_volume(const struct dc_ex_volume *volume)
 {
+    if (volume->observed.is_skipped)
+        return IS_SKIPPED;
+    if (volume->plan.deferral != DC_EX_NOT_DEFERRED)
+        return volume->plan.deferral == DC_EX_AWAITS_QUOTA ? AWAITS_QUOTA : KEEPS_FAILING;
     if (volume->delay != DC_EX_NO_DELAY)
         return volume->delay == DC_EX_QUEUED ? IS_QUEUED : IS_DELAYED;
     if (volume->plan.phase == DC_EX_PENDING)

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/transfer/copy_quota.c - finds out whether a backup's next temporary PVC fits. */
+#include "exports/transfer/copy_quota.h"
+
+#include "schedules/push_waits.h"
+
+/* Other temporary PVCs, such as the copies that a snapshot keeps, may stay for good. */
+static json_t *list_short_lived_claims(struct dc_view *v, const char *ns)
+{
+    const json_t *temporary = dc_view_labelled(v, DC_KUBE_PVC, ns, DC_LABEL_TEMPORARY, NULL);
+    json_t *claims = json_array(), *claim;
+    size_t i;
+
+    json_array_foreach (temporary, i, claim)
+        if (dc_find_owner(claim, "VolumeExport") || dc_json_label(claim, DC_LABEL_DRILL_OF))
+            (void)json_array_append(claims, claim);
+    return claims;
+}
+
+static enum dc_quota_room find_room(const struct dc_ex_export *x,
+                                    const struct dc_temporary_usage *usage,
+                                    const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_observed *o = &volume->observed;
+
+    if (o->stored_s > 0 || o->is_skipped || !o->snapshot[0] || (!o->exists && o->obstacle[0]))
+        return DC_QUOTA_UNLIMITED;
+    dc_autojson json_t *planned = o->exists ? NULL : dc_ex_build_copy(x, volume);
+
+    return dc_quota_find_room(x->view, usage, o->exists ? volume->claim : planned);
+}
+
+void dc_ex_observe_quota(struct dc_ex_export *x, struct dc_ex_pushing *p)
+{
+    const char *ns = dc_namespace(x->object);
+    dc_autojson json_t *claims = list_short_lived_claims(x->view, ns), *totals = json_object();
+    const struct dc_temporary_usage usage = {ns, claims, totals};
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        if (dc_is_owned_by(claim, x->object))
+            p->has_copy = true;
+        else
+            p->quota_holder = dc_name(claim);
+    }
+    for (i = 0; i < x->n; i++)
+        x->volumes[i].observed.room = find_room(x, &usage, &x->volumes[i]);
+}
+
+static void index_waiting_backup(const json_t *export, struct dc_keys *ret)
+{
+    if (dc_json_text_is(dc_json_condition(export, "Ready"), "reason", DC_EX_WAITING_FOR_QUOTA))
+        dc_keys_add(ret, dc_namespace(export), DC_EX_WAITING_FOR_QUOTA);
+}
+
+bool dc_ex_is_quota_awaited(struct dc_view *v, const char *ns)
+{
+    static const struct dc_index waiting = {DC_KUBE_VOLUMEEXPORT, index_waiting_backup};
+
+    return dc_view_count(v, &waiting, ns, DC_EX_WAITING_FOR_QUOTA) > 0;
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/transfer/copy_quota.h - how the temporary PVCs of backups share a namespace's quota.
+ *
+ * Each volume is copied, uploaded and deleted by itself. A backup may always have one temporary
+ * PVC if that fits. It takes more only while those of all exports and drills leave at least half
+ * of the spare quota free. Everything is derived from the PVCs, so a restart loses nothing.
+ */
+#pragma once
+#include "exports/transfer/push.h"
+
+/* Sets observed.room of the unfinished volumes, and p->has_copy and p->quota_holder. */
+void dc_ex_observe_quota(struct dc_ex_export *x, struct dc_ex_pushing *p);
+
+/* Whether a backup in the namespace waits for the temporary PVC of another export or a drill. */
+bool dc_ex_is_quota_awaited(struct dc_view *v, const char *ns);
