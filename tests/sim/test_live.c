@@ -111,11 +111,14 @@ static bool has_loss(const json_t *entry, const char *loss)
     return strstr(sim_dump(entry), loss) && json_object_get(entry, "losses");
 }
 
+/* `reason` is NULL if two limits expire at the same time. */
 static void expect_failure(const json_t *snapshot, const char *reason, const char *text)
 {
     await_end(snapshot);
-    sim_require(export_is(snapshot, "Failed", reason) && export_says(snapshot, text), "%s",
-                sim_dump(get_ready(snapshot)));
+    sim_require(is_in_phase(snapshot, "Failed") &&
+                    (!reason || export_is(snapshot, "Failed", reason)) &&
+                    export_says(snapshot, text),
+                "%s", sim_dump(get_ready(snapshot)));
     assert_false(has_backup(world.export, sim_name(snapshot)));
 }
 
@@ -229,7 +232,7 @@ static void freeze_nothing_without_a_reader(void)
 {
     set_up(HOOKS);
     sim_obstruct_readers(NS, SIM_READERS_REFUSED);
-    expect_failure(request_backup(), "DeadlineExceeded", "reader pod");
+    expect_failure(request_backup(), NULL, "reader pod");
     assert_int_equal(world.guest->freezes, 0);
     sim_obstruct_readers(NS, SIM_READERS_RUN);
     (void)await_backup(request_backup());

@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
+#include "schedules/live_backup.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/upgrade_exception.h"
 #include "snapshots/copies/stop.h"
@@ -211,7 +212,8 @@ static bool export_change_is_relevant(const json_t *old, const json_t *now)
 {
     const json_t *backups = dc_json_at(now, "status.snapshots");
 
-    return has_other_phase(old, now) || dc_json_at(old, "status.writeError") ||
+    return has_other_phase(old, now) || dc_export_is_live(now) ||
+           dc_json_at(old, "status.writeError") ||
            dc_json_has_condition(old, "Intact") != dc_json_has_condition(now, "Intact") ||
            (backups && !json_equal(backups, dc_json_at(old, "status.snapshots")));
 }

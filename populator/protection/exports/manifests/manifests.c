@@ -681,17 +681,24 @@ static void grow_to_fit_files(json_t *claim, const json_t *volume)
         (void)dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
 }
 
+static bool is_skipped_claim(const json_t *export, const json_t *definition)
+{
+    return dc_json_text_is(definition, "kind", "PersistentVolumeClaim") &&
+           dc_ex_is_skipped(dc_json_find(dc_json_at(export, "status.push.volumes"), "name",
+                                         dc_name(definition)));
+}
+
 static json_t *collect_objects(const json_t *export)
 {
-    dc_autojson json_t *all = json_array();
-    const json_t *volumes = dc_json_at(export, "status.push.volumes"), *item;
+    dc_autojson json_t *all = json_array(), *volumes = dc_ex_list_included_volumes(export);
+    const json_t *item;
     size_t i;
 
     json_array_foreach (volumes, i, item)
         if (json_array_append_new(all, make_import(export, item)) != 0)
             return NULL;
     json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
-        if (is_unbound_pvc(item))
+        if (is_unbound_pvc(item) || is_skipped_claim(export, item))
             continue;
         json_t *object = json_deep_copy(item);
         const json_t *volume =
