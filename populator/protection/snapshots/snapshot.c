@@ -442,7 +442,8 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
                        dc_ws_explain_losses(out->status, losses),
                        dc_ws_advise_on_losses(snapshot, losses, advice));
     else if (warning)
-        (void)snprintf(longer, sizeof longer, "%s. %s", message, warning);
+        (void)snprintf(longer, sizeof longer, "%s%s %s", message,
+                       dc_snapshot_is_live(snapshot) ? ";" : ".", warning);
     if (losses || warning)
         message = longer;
     dc_set_condition(out, v, snapshot, "Ready", strcmp(reason, "Ready") == 0, reason, message);

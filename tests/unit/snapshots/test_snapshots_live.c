@@ -24,7 +24,7 @@ static void plan_live(struct scene *s)
         .freeze = {FLAG(has_hooks), FLAG(frozen), FLAG(thawed)},
         .live = {.phase = dc_get_live_phase(json_object_get(s->objects, "s")),
                  .export = dc_json_str(s->objects, "export"),
-                 .message = "cause"}};
+                 .message = "a cause"}};
     struct dc_ws_plan p;
 
     for (size_t i = 0; i < DC_LEN(steps); i++)
@@ -39,7 +39,7 @@ static void plan_live(struct scene *s)
     SCENE_FLAG(s, p, is_stored);
     scene_add(s, dc_ws_live_delays_hooks(&o), "delays");
     scene_add(s, p.wait_s != 30 && p.phase == DC_WS_IN_PROGRESS, "wait=%d", (int)p.wait_s);
-    scene_add(s, strstr(p.message, "cause"), "'cause'");
+    scene_add(s, strstr(p.message, "a cause"), "'cause'");
     scene_add(s, strstr(p.message, "only in a bucket"), "'bucket'");
     scene_add(s, !p.message[0], "silent");
 }

@@ -4,6 +4,7 @@
 
 #include "chain/manifests_header.h"
 #include "kube/object.h"
+#include "runtime/planned_condition.h"
 
 #define SELINUX_LEVEL "spec.securityContext.seLinuxOptions.level"
 
@@ -45,9 +46,11 @@ bool dc_ws_begin_live(json_t *status, const struct dc_ws_findings *f,
         const char *why =
             dc_explain_no_live_backup(dc_json_find(f->claims, "metadata.name", name));
 
-        if (why)
-            return dc_ws_refuse(refusal, "LiveNotSupported",
-                                "PVC %s cannot be backed up live: %s", name, why);
+        if (!why)
+            continue;
+        dc_set_reason(refusal, "LiveNotSupported", "PVC %s cannot be backed up live: %s", name,
+                      why);
+        return false;
     }
     set_phase(status, DC_LIVE_PREPARING);
     (void)dc_json_append(
