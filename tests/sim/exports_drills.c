@@ -386,6 +386,7 @@ void a_drill_yields_its_quota_to_any_backup(void)
 
     sim_await(export_is(other, "Succeeded", "Pushed"));
     assert_null(dc_json_at(sim_latest(other), "status.push.missingVolumes"));
+    world.is_tight = false;
     sim_create("{kind: StorageClass, metadata: {name: lost}, provisioner: " SIM_DRIVER "}");
     await_drill();
 }

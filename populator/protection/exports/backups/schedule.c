@@ -633,8 +633,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
                                 .marker = format_marker_name(export, mark),
                                 .list = list,
                                 .child = child,
-                                .is_quota_awaited =
-                                    dc_ex_is_quota_awaited(v, dc_namespace(export))};
+                                .demand = dc_ex_find_quota_demand(v, dc_namespace(export))};
 
     dc_ex_drill_advance(&drill, out);
     dc_ex_renewal_advance(v, export, &s->renewal, list);

@@ -48,15 +48,21 @@ void dc_ex_observe_quota(struct dc_ex_export *x, struct dc_ex_pushing *p)
         x->volumes[i].observed.room = find_room(x, &usage, &x->volumes[i]);
 }
 
-static void index_waiting_backup(const json_t *export, struct dc_keys *ret)
+static void index_backup_by_reason(const json_t *export, struct dc_keys *ret)
 {
-    if (dc_json_text_is(dc_json_condition(export, "Ready"), "reason", DC_EX_WAITING_FOR_QUOTA))
-        dc_keys_add(ret, dc_namespace(export), DC_EX_WAITING_FOR_QUOTA);
+    if (dc_ex_stores_workload(export))
+        dc_keys_add(ret, dc_namespace(export),
+                    dc_json_str(dc_json_condition(export, "Ready"), "reason"));
 }
 
-bool dc_ex_is_quota_awaited(struct dc_view *v, const char *ns)
+enum dc_ex_quota_demand dc_ex_find_quota_demand(struct dc_view *v, const char *ns)
 {
-    static const struct dc_index waiting = {DC_KUBE_VOLUMEEXPORT, index_waiting_backup};
+    static const struct dc_index by_reason = {DC_KUBE_VOLUMEEXPORT, index_backup_by_reason};
 
-    return dc_view_count(v, &waiting, ns, DC_EX_WAITING_FOR_QUOTA) > 0;
+    if (json_array_size(dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, ns)) == 0)
+        return DC_EX_NO_DEMAND;
+    if (dc_view_count(v, &by_reason, ns, DC_EX_WAITING_FOR_QUOTA) > 0)
+        return DC_EX_LACKS_QUOTA;
+    return dc_view_count(v, &by_reason, ns, "Copying") > 0 ? DC_EX_TAKES_QUOTA
+                                                           : DC_EX_NO_DEMAND;
 }

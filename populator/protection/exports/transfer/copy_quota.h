@@ -12,5 +12,10 @@
 /* Sets observed.room of the unfinished volumes, and p->has_copy and p->quota_holder. */
 void dc_ex_observe_quota(struct dc_ex_export *x, struct dc_ex_pushing *p);
 
-/* Whether a backup in the namespace waits for the temporary PVC of another export or a drill. */
-bool dc_ex_is_quota_awaited(struct dc_view *v, const char *ns);
+/* What the backups in a namespace with a ResourceQuota need from its drills. */
+enum dc_ex_quota_demand {
+    DC_EX_NO_DEMAND,
+    DC_EX_TAKES_QUOTA, /* One is about to create a temporary PVC, or is populating it. */
+    DC_EX_LACKS_QUOTA, /* One waits for the temporary PVC of another export or a drill. */
+};
+enum dc_ex_quota_demand dc_ex_find_quota_demand(struct dc_view *v, const char *ns);

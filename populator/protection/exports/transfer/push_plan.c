@@ -84,7 +84,7 @@ static bool waits_for_quota(const struct dc_ex_observed *o, const struct dc_ex_p
                           "exports or drills have deleted theirs, such as PVC %s",
                           p->quota_holder);
     else
-        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Copying",
                           "waiting for the previous temporary PVC to release its quota");
     plan->deferral = DC_EX_AWAITS_QUOTA;
     plan->wake_s = o->now_s + QUOTA_S;
