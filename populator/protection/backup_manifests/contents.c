@@ -108,6 +108,26 @@ static bool add_missing_volumes(json_t *contents, const char *manifests)
     return dc_json_put(contents, "missingVolumes", json_stringn(names, strcspn(names, "\n")));
 }
 
+/* Such a PVC keeps its own dataSourceRef, because no Import takes its place. */
+static int add_unbound_volumes(json_t *contents, const char *manifests, struct dc_err *err)
+{
+    dc_autojson json_t *claims = NULL;
+    json_t *claim;
+    size_t i;
+
+    if (dc_recovery_read_unbound_pvcs(manifests, &claims, err) != 0)
+        return -1;
+    json_array_foreach (claims, i, claim) {
+        json_t *volume = describe_volume(claim);
+
+        dc_copy_member(dc_json_at(volume, "claim.spec"), json_object_get(claim, "spec"),
+                       "dataSourceRef");
+        if (!dc_json_append(contents, "unboundVolumes", volume))
+            return dc_fail(err, DC_CORRUPT, 0, "the manifests lack the size of an unbound PVC");
+    }
+    return 0;
+}
+
 /* Each PVC records the indications of its snapshot. */
 static void add_rolling(json_t *contents, const json_t *volumes)
 {
@@ -125,7 +145,8 @@ int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err
     size_t i;
 
     if (dc_recovery_parse_manifests(manifests, strlen(manifests), &documents, err) != 0 ||
-        dc_recovery_find_volumes(documents, &volumes, err) != 0)
+        dc_recovery_find_volumes(documents, &volumes, err) != 0 ||
+        add_unbound_volumes(contents, manifests, err) != 0)
         return -1;
     add_rolling(contents, volumes);
     json_array_foreach (volumes, i, volume)

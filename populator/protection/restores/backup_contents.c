@@ -12,12 +12,31 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/system/required_memory.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "base/time/retention.h"
 #include "chain/manifests_header.h"
 #include "restores/definition.h"
 #include "restores/unchanged_claims.h"
+
+static bool is_left_alone(const char *claim, const struct dc_wr_findings *f)
+{
+    return dc_wr_judge_replaced_pvc(claim, DC_PVC_BY_WORKLOAD, f).outcome == DC_PVC_EXCLUDED;
+}
+
+/* `names` has the form "a, b". */
+static bool lacks_needed_claim(const char *names, const struct dc_wr_findings *f)
+{
+    dc_autofree char *copy = dc_xstrdup(names);
+    char *rest;
+
+    for (const char *name = strtok_r(copy, ", ", &rest); name;
+         name = strtok_r(NULL, ", ", &rest))
+        if (!is_left_alone(name, f))
+            return true;
+    return false;
+}
 
 /* A partial backup is restored only if the user has selected PVCs, or allows mixed ages. */
 static bool check_complete(const json_t *restore, const json_t *contents,
@@ -26,8 +45,8 @@ static bool check_complete(const json_t *restore, const json_t *contents,
     const json_t *volumes = json_object_get(contents, "volumes"), *volume;
     size_t i;
 
-    if (!dc_json_str(contents, "missingVolumes") || dc_json_at(restore, "spec.claimNames") ||
-        dc_json_bool(restore, "spec.allowMixed") ||
+    if (!lacks_needed_claim(dc_json_text_or_empty(contents, "missingVolumes"), f) ||
+        dc_json_at(restore, "spec.claimNames") || dc_json_bool(restore, "spec.allowMixed") ||
         (dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim") &&
          dc_json_find(volumes, "claimName",
                       dc_json_text_or_empty(restore, "spec.target.name"))))
@@ -41,7 +60,7 @@ static bool check_complete(const json_t *restore, const json_t *contents,
         const size_t len = strlen(r->message);
         const char *name = dc_json_text_or_empty(volume, "claimName");
 
-        if (dc_wr_judge_replaced_pvc(name, DC_PVC_BY_WORKLOAD, f).outcome != DC_PVC_EXCLUDED)
+        if (!is_left_alone(name, f))
             (void)snprintf(r->message + len, sizeof r->message - len, " --pvc %s", name);
     }
     return false;

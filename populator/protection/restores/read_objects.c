@@ -5,6 +5,7 @@
  */
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/num.h"
 #include "base/system/required_memory.h"
@@ -258,6 +259,13 @@ static void read_network_objects(struct dc_outcome *out, const json_t *restore,
     read_object(out, related, &list, (struct dc_wr_read){NETWORK_POLICIES, NULL});
 }
 
+/* It does not matter that the source lacks a PVC if its PV turns out to be shared. */
+static bool may_be_missing(const json_t *snapshot, const json_t *listing, const char *claim)
+{
+    return dc_json_find(dc_json_at(snapshot, "status.excludedVolumes"), "name", claim) ||
+           strstr(dc_json_text_or_empty(listing, "status.backup.missingVolumes"), claim);
+}
+
 static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
                                  struct dc_wr_related *related)
 {
@@ -277,8 +285,7 @@ static void read_for_new_restore(struct dc_outcome *out, const json_t *restore,
     json_array_foreach (claims, i, each)
         if (dc_json_strings_contain(used, dc_name(each)) ||
             dc_json_find(taken, "claimName", dc_name(each)) ||
-            dc_json_find(dc_json_at(related->snapshot, "status.excludedVolumes"), "name",
-                         dc_name(each)))
+            may_be_missing(related->snapshot, listing, dc_name(each)))
             read_volume(out, related, dc_json_str(each, "spec.volumeName"));
     json_array_foreach (taken, i, each)
         read_volume(out, related, dc_json_str(each, "volumeName"));

@@ -326,17 +326,29 @@ static bool needs_manifest(const json_t *claim)
            !dc_find_owner(claim, "DataVolume") && (!class || class[0]);
 }
 
+/* A stop deletes a pod's ephemeral volumes before they could be captured. */
+static enum dc_pvc_request get_request(const json_t *snapshot, const char *name)
+{
+    const enum dc_pvc_request request =
+        dc_get_pvc_request(dc_json_at(snapshot, "spec.source"), name);
+
+    return request == DC_PVC_BY_POD &&
+                   dc_json_text_is(snapshot, "spec.copy.consistency", "Stop")
+               ? DC_PVC_BY_WORKLOAD
+               : request;
+}
+
 static void add_pvc(json_t *status, const json_t *snapshot, const char *name,
                     const struct dc_ws_findings *f)
 {
     const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
     const json_t *volume = json_object_get(f->volumes, name);
     const char *copy_problem = json_string_value(json_object_get(f->uncopyable, name));
-    const struct dc_pvc_verdict verdict = dc_judge_pvc(&(struct dc_pvc_facts){
-        .claim = claim,
-        .request = dc_get_pvc_request(dc_json_at(snapshot, "spec.source"), name),
-        .had_data = dc_json_strings_contain(f->earlier_claims, name),
-        .is_unused = is_unused(name, f->pods)});
+    const struct dc_pvc_verdict verdict = dc_judge_pvc(
+        &(struct dc_pvc_facts){.claim = claim,
+                               .request = get_request(snapshot, name),
+                               .had_data = dc_json_strings_contain(f->earlier_claims, name),
+                               .is_unused = is_unused(name, f->pods)});
 
     if (verdict.outcome != DC_PVC_CAPTURED) {
         json_t *item =

@@ -30,25 +30,19 @@ static void add_level(json_t *object, int64_t levels)
         object = dc_json_object_at(object, "level");
 }
 
-static void add_uncaptured_volumes(struct scene *s, const char *text)
+static void add_uncaptured_volumes(struct scene *s, const char *text, const json_t *contents)
 {
-    dc_autojson json_t *unbound = NULL;
-    struct dc_err err = {0};
-    const json_t *claim;
+    const json_t *volume;
     size_t i;
 
     for (const char *at = text; (at = strstr(at, DC_MANIFESTS_UNCAPTURED));) {
         at += strlen(DC_MANIFESTS_UNCAPTURED);
         scene_add(s, true, "without=%.*s", (int)strcspn(at, ":"), at);
     }
-    assert_int_equal(dc_recovery_read_unbound_pvcs(text, &unbound, &err), 0);
-    json_array_foreach (unbound, i, claim) {
-        dc_autojson json_t *original = dc_recovery_original(claim);
-
-        scene_add(s, true, "unbound=%s/%s/%s", dc_json_str(claim, "metadata.name"),
-                  dc_json_str(original, "storageClassName"),
-                  dc_json_str(claim, "spec.dataSourceRef.name"));
-    }
+    json_array_foreach (json_object_get(contents, "unboundVolumes"), i, volume)
+        scene_add(s, true, "unbound=%s/%s/%s", dc_json_str(volume, "claimName"),
+                  dc_json_str(volume, "claim.spec.storageClassName"),
+                  dc_json_str(volume, "claim.spec.dataSourceRef.name"));
 }
 
 static void list_contents(struct scene *s)
@@ -80,7 +74,7 @@ static void list_contents(struct scene *s)
     scene_add(s, dc_json_at(contents, "missingVolumes"), "lacks=%s",
               dc_json_str(contents, "missingVolumes"));
     scene_add(s, dc_json_bool(contents, "rolling"), "rolling");
-    add_uncaptured_volumes(s, text);
+    add_uncaptured_volumes(s, text, contents);
 }
 
 static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
@@ -112,7 +106,7 @@ static const struct scene_case the_contents_are_those_of_the_snapshot[] = {
      WORKLOAD(
          "Deployment") "s.status.excludedVolumes=[{'name':'new','reason':'ClaimNeverBound',"
                        "'claim':{'spec':{'storageClassName':'late','dataSourceRef':{'name':'"
-                       "data'}}}}]",
+                       "data'},'resources':{'requests':{'storage':'1Gi'}}}}}]",
      "same without=new unbound=new/late/data"},
     {"its replicas stopped together", "s.status.sourceIndications=[{'indication':'Stopped'}]",
      ""},

@@ -120,11 +120,12 @@ static const struct scene_case the_only_volume_needs_no_selection[] = {
 
 SCENE_TEST(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes);
 
-#define PARTIAL      LISTED "missingVolumes=cache "
-#define TEN(text)    text text text text text text text text text text
-#define LONG_CLAIM   CLAIM(TEN(TEN("xx")))
-#define OF_NAMESPACE LISTED "workload=null "
-#define UNBOUND      LISTED "unboundVolumes=[" CLAIM("new") "," CLAIM("next") "] "
+#define PARTIAL        LISTED "missingVolumes=cache "
+#define TEN(text)      text text text text text text text text text text
+#define LONG_CLAIM     CLAIM(TEN(TEN("xx")))
+#define OF_NAMESPACE   LISTED "workload=null "
+#define UNBOUND        LISTED "unboundVolumes=[" CLAIM("new") "," CLAIM("next") "] "
+#define EXCLUDED(name) name ".kind=PersistentVolumeClaim " name "#" DC_LABEL_EXCLUDE "='true' "
 #define TEMPLATES                       \
     "db.spec.template.spec.volumes=[] " \
     "db.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}] "
@@ -159,6 +160,9 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
     {"PVCs need no workload", OF_NAMESPACE PVCS, "replace=data create=logs"},
     {"the advice leaves out an excluded PVC",
      PARTIAL "data#" DC_LABEL_EXCLUDE "='true' says='add: --pvc logs'", "ClaimNotInSnapshot"},
+    {"it lacks only an excluded PVC", PARTIAL EXCLUDED("cache"), "replace=data create=logs"},
+    {"it lacks another one too", EXCLUDED("cache") LISTED "missingVolumes='cache, more'",
+     "ClaimNotInSnapshot"},
     {"some PVCs had no volume", UNBOUND OF_NAMESPACE PVCS,
      "replace=data create=logs empty=new empty=next"},
     {"the target uses one of them",

@@ -317,6 +317,12 @@ static const struct scene_case no_pvc_prevents_the_snapshot_of_another[] = {
      EPHEMERAL "s.spec.source={'kind':'Pod','name':'job'} job.kind=Pod job.apiVersion=v1 "
                "job.spec.volumes=[{'name':'v','ephemeral':{}}]",
      "job-v"},
+    {"that pod is stopped",
+     EPHEMERAL STOP
+     "s.spec.copy.consistency=Stop s.spec.source={'kind':'Pod','name':'job'} job.kind=Pod "
+     "job.apiVersion=v1 job.spec." USES_DATA
+     "job.spec.volumes.1.name=v job.spec.volumes.1.ephemeral={}",
+     "data stops=db EphemeralVolume"},
 };
 
 SCENE_TEST(no_pvc_prevents_the_snapshot_of_another, SOURCE DUPLICATE_PV, list_outcomes);
