@@ -356,7 +356,7 @@ spec:
                 refusesLosses: {type: boolean, description: "The move fails if a loss is not in spec.acceptedLosses. Not set if 0.6.0 or earlier has begun it."}
                 unchanged:
                   type: array
-                  maxItems: 256
+                  maxItems: 2048
                   description: >-
                     PVCs that are left alone on purpose, because they are excluded, ephemeral, or bound to a static PV that
                     others may share. To replace one, list it in spec.claimNames.

@@ -113,7 +113,7 @@ struct dc_pvc_verdict dc_wr_judge_replaced_pvc(const char *name, enum dc_pvc_req
                                        .request = request,
                                        .replaced_volume = dc_wr_find_volume_of(f, name)};
 
-    if (facts.claim || request == DC_PVC_BY_NAME || !was_ephemeral(name, f))
+    if (facts.claim || !was_ephemeral(name, f))
         return dc_judge_pvc(&facts);
     return (struct dc_pvc_verdict){
         DC_PVC_EXCLUDED, DC_PVC_EPHEMERAL,
@@ -134,8 +134,7 @@ static void record_claim(json_t *status, const json_t *restore, const char *name
     const enum dc_pvc_request request =
         dc_get_pvc_request(dc_json_at(restore, "spec.target"), name);
 
-    if (dc_wr_is_unchanged(status, name) ||
-        json_array_size(json_object_get(status, "unchanged")) == DC_WORKLOAD_VOLUMES)
+    if (dc_wr_is_unchanged(status, name))
         return;
     const struct dc_pvc_verdict verdict = dc_json_at(restore, "spec.move")
                                               ? judge_moved_pvc(name, request, f)

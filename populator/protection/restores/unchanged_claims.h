@@ -8,8 +8,8 @@
 #include "schedules/pvc_outcome.h"
 
 /*
- * Judges the PVC that would get a new volume. If it does not exist, the pods and workloads in
- * `f` show whether the name is that of an ephemeral volume.
+ * Judges a PVC that would get a new volume without being specified. If it does not exist, the
+ * pods and workloads in `f` show whether it was an ephemeral volume.
  */
 struct dc_pvc_verdict dc_wr_judge_replaced_pvc(const char *name, enum dc_pvc_request request,
                                                const struct dc_wr_findings *f);

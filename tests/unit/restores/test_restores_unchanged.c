@@ -64,13 +64,14 @@ static void describe_empty_claims(struct scene *s, json_t *status, const json_t 
 
 static void begin_restore(struct scene *s)
 {
-    const struct dc_wr_findings f = {.snapshot = scene_get(s, "snapshot"),
-                                     .workload = scene_get(s, "db"),
-                                     .claims = list(s, DC_KUBE_PVC),
-                                     .pods = list(s, DC_KUBE_POD),
-                                     .stateful_sets = list(s, DC_KUBE_STATEFULSET),
-                                     .deployments = list(s, DC_KUBE_DEPLOYMENT),
-                                     .volumes = s->objects};
+    const struct dc_wr_findings f = {
+        .snapshot = scene_get(s, "snapshot"),
+        .workload = scene_get(s, "db"),
+        .claims = list(s, DC_KUBE_PVC),
+        .pods = list(s, DC_KUBE_POD),
+        .stateful_sets = list(s, DC_KUBE_STATEFULSET),
+        .deployments = scene_get(s, "db") ? NULL : list(s, DC_KUBE_DEPLOYMENT),
+        .volumes = s->objects};
     struct dc_ws_refusal refusal = {0};
     dc_autojson json_t *status =
         dc_wr_build_initial_status(scene_get(s, "r"), &f, "now", &refusal);
@@ -113,6 +114,7 @@ static const struct scene_case shared_and_excluded_pvcs_stay_unless_specified[] 
     {"nothing else is left",
      SHARED "snapshot.status.volumes=[" TAKEN("data") "] says='to restore. PVC data'",
      "NoVolumes"},
+    {"a snapshot without volumes is not refused for that", "snapshot.status.volumes=null", ""},
     {"the snapshot lacks it",
      SHARED "snapshot.status.volumes=[" TAKEN(
          "logs") "] "
@@ -143,6 +145,15 @@ static const struct scene_case ephemeral_volumes_are_not_restored[] = {
                  "'name':'p','controller':true}] ")},
     {"a StatefulSet is scaled down", GONE("set-10-tmp", SET)},
     {"it has no such volume", STAYS("set-0-data", SET)},
+    {"its volume is not ephemeral",
+     STAYS("set-0-tmp", SET "set.spec.template.spec.volumes.1.ephemeral=null ")},
+    {"its volume has a similar name", STAYS("set-0-tmq", SET)},
+    {"an ordinary PVC has that name",
+     STAYS("set-0-tmp", SET "p.kind=PersistentVolumeClaim p.metadata.name=set-0-tmp "
+                            "p.spec.resources.requests.storage='1Gi' ")},
+    {"a pod has a similar name", STAYS("jobs-tmp", JOB("null"))},
+    {"one without a prefix has no siblings", STAYS("c-x7k2p-tmp", JOB("ci"))},
+    {"the prefix is a single word", GONE("ci-x7k2p-tmp", JOB("ci-"))},
     {"it has no such pod", STAYS("set-a-tmp", SET)},
     {"another StatefulSet has a longer name", STAYS("sets-0-tmp", SET)},
     {"or one of the same length", STAYS("sea-0-tmp", SET)},

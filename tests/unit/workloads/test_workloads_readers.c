@@ -72,6 +72,9 @@ static void check_and_stop(struct scene *s)
         scene_add(s, dc_stop_must_remove_pod(&stop, pod), "remove=%s", dc_name(pod));
 }
 
+#define LATE                                                                                \
+    FINISHED "pod.status.containerStatuses.1.state.terminated.finishedAt=2026-01-01T00:00:" \
+             "00Z "
 #define NOTEBOOK POD("z", "data") READS("z")
 
 static const struct scene_case only_writers_stop[] = {
@@ -88,6 +91,9 @@ static const struct scene_case only_writers_stop[] = {
                             "op.status.volumes.1.keepsReaders=IfUnwritten " REPLICA("z",
                                                                                     "logs"),
      "proceed is_outdated remove=z"},
+    {"a writer has finished a moment ago", UNWRITTEN LATE "now=1767225659",
+     "proceed is_outdated"},
+    {"that was a minute ago", UNWRITTEN LATE "now=1767225660", "proceed"},
     {"the stop has begun", UNWRITTEN STOPPING, "proceed remove=pod"},
     {"a group has been captured", UNWRITTEN TWO_GROUPS "op.status.copy.group=1", "proceed"},
 };
@@ -136,6 +142,11 @@ static const struct scene_case a_workload_that_only_reads_is_not_recorded[] = {
      READ_ONLY TEMPLATE "volumes.1.name=w " TEMPLATE "volumes.1.ephemeral={}", "groups=1"},
     {"the node of a writer counts", READ_ONLY POD("z", "data"), "node groups=1"},
     {"that of a reader does not", READ_ONLY NOTEBOOK, "groups=1"},
+    {"an operator's reader joins no group",
+     "db=null op.status.volumes.1.claimName=logs " NOTEBOOK
+     "z.spec.volumes.2.persistentVolumeClaim.claimName=logs "
+     "z.spec.restartPolicy=Always z.metadata.ownerReferences=[{'controller':true,'name':'x'}]",
+     "x node groups=2"},
     {"replicas that write to one PVC stop together", REPLICAS, "db groups=1"},
     {"those that read it take turns", REPLICAS READ_ONLY, "db groups=3"},
 };
