@@ -250,6 +250,16 @@ static void fail_when_the_pvc_is_deleted(void)
     expect_failure(snapshot, "BackupFailed", "deleted or replaced");
 }
 
+static void fail_when_no_attempt_succeeds(void)
+{
+    set_up("");
+    sim_bucket_is.unreadable = "data.decant-chain";
+    expect_failure(request_backup(), "BackupFailed", "no VolumeExport has stored");
+    await_release();
+    sim_bucket_is.unreadable = NULL;
+    (void)await_backup(request_backup());
+}
+
 static void fail_without_a_bucket(void)
 {
     set_up("");
@@ -301,6 +311,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(thaw_when_the_snapshot_is_deleted, 3),
     SCENARIO(freeze_nothing_without_a_reader, 3),
     SCENARIO(fail_when_the_pvc_is_deleted, 3),
+    SCENARIO(fail_when_no_attempt_succeeds, 2),
     SCENARIO(fail_without_a_bucket, 1),
     SCENARIO(refuse_a_vm_disk, 1),
 };

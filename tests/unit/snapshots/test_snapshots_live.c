@@ -55,9 +55,11 @@ static const struct scene_case reading_begins_when_the_pods_are_ready[] = {
     {"they are ready", "prepared=1", "read"},
     {"they are ready too late", "prepared=1 age=300", "Failed/DeadlineExceeded"},
     {"some are ready", "partly=1", "read"},
+    {"another bucket's are all ready", "partly=1 prepared=1", "read"},
     {"hooks wait for all of them", "partly=1 has_hooks=true age=149", "delays"},
     {"but only for half of the deadline", "partly=1 has_hooks=true age=150", "read"},
     {"hooks wait for another bucket", "prepared=1 starting=1 has_hooks=true", "delays"},
+    {"and for a third", "prepared=1 starting=1 absent=1 has_hooks=true", "delays"},
     {"hooks can run", "prepared=2 has_hooks=true", "read"},
     {"another bucket has no child yet", "prepared=1 absent=1", "delays"},
     {"a pod is lost during the freeze", "starting=1 frozen=true", "read"},
@@ -72,6 +74,7 @@ static const struct scene_case manifests_wait_for_the_thaw[] = {
     {"an export reads", "starting=1 age=800", ""},
     {"it has not noticed its turn", "prepared=1", ""},
     {"it has noticed that for some volumes", "partly=1", ""},
+    {"another one reads meanwhile", "partly=1 starting=1", ""},
     {"it reads for too long", "starting=1 age=900", "Failed/DeadlineExceeded"},
     {"one of two has read", "starting=1 read=1", ""},
     {"all have read", "read=1", "end cut"},
@@ -96,7 +99,7 @@ SCENE_TEST(success_needs_a_stored_backup, PHASE("Read"), plan_live);
 
 static void observe_exports(struct scene *s)
 {
-    s->view->wall_ms = 400000;
+    s->view->wall_ms = 3400000;
     const struct dc_ws_live live = dc_ws_observe_live(s->view, scene_get(s, "s"));
 
     for (size_t i = 0; i < DC_LEN(steps); i++)
@@ -137,11 +140,17 @@ static const struct scene_case each_destination_is_counted_once[] = {
     {"it reads another volume", READY("Unsupported") "e.status.servers.1.node=a",
      "starting e:m"},
     {"it has stored another volume", READY("Unsupported") VOLUMES(DONE, ""), "starting e:m"},
-    {"it has one attempt left", "e.status.servers.0.generation=9", "starting"},
-    {"it has none", "e.status.servers.0.generation=10", "failed"},
-    {"it is stalled", STALLED("01:41"), "starting"},
-    {"it stays stalled", STALLED("01:40"), "failed"},
-    {"it has recovered", STALLED("01:40") "e.status.conditions.0.status=False", "starting"},
+    {"it reads the only volume", "e.status.servers=[{'node':'a'}]", "starting"},
+    {"the reader pod refuses it", READY("Unsupported") "e.status.servers=[{'node':'a'}]",
+     "failed e:m"},
+    {"it makes its last attempt", "e.status.servers=[{'node':'a','generation':10}]",
+     "starting"},
+    {"it begins another", "e.status.servers=[{'node':'a','generation':11}]", "failed"},
+    {"another volume has attempts left",
+     "e.status.servers=[{'node':'a','generation':11},{'node':'a'}]", "starting"},
+    {"it is stalled", STALLED("51:41"), "starting"},
+    {"it stays stalled", STALLED("51:40"), "failed"},
+    {"it has recovered", STALLED("51:40") "e.status.conditions.0.status=False", "starting"},
     {"it is being deleted", "e" DELETING, ""},
     {"it is a download", "e.spec.destination=null", ""},
     {"it exports a PVC", "e.spec.source.kind=PersistentVolumeClaim", ""},

@@ -24,19 +24,23 @@ static size_t count_with_field(const json_t *list, const char *field)
     return n;
 }
 
+/* A volume keeps its node between attempts. The conditions describe only one of the volumes. */
 static bool keeps_failing(const struct dc_view *v, const json_t *snapshot, const json_t *export)
 {
     const json_t *stalled = dc_json_condition(export, "Stalled"), *server;
+    const json_t *servers = dc_json_at(export, "status.servers");
+    const bool is_refused =
+        dc_json_text_is(dc_json_condition(export, "Ready"), "reason", "Unsupported");
     bool has_no_attempts_left = false;
     size_t i;
 
-    json_array_foreach (dc_json_at(export, "status.servers"), i, server) {
-        if (dc_json_text_or_empty(server, "node")[0])
-            return false;
-        has_no_attempts_left |= dc_json_int(server, "generation") >= ATTEMPTS_MAX;
+    json_array_foreach (servers, i, server) {
+        if (dc_json_int(server, "generation") > ATTEMPTS_MAX)
+            has_no_attempts_left = true;
+        else if (dc_json_text_or_empty(server, "node")[0])
+            return is_refused && json_array_size(servers) == 1;
     }
-    return has_no_attempts_left ||
-           dc_json_text_is(dc_json_condition(export, "Ready"), "reason", "Unsupported") ||
+    return has_no_attempts_left || is_refused ||
            (dc_json_text_is(stalled, "status", "True") &&
             v->wall_ms / 1000 - dc_time_s(stalled, "lastTransitionTime") >=
                 dc_json_int(snapshot, "spec.deadlineSeconds"));
