@@ -43,6 +43,7 @@ static json_t *build_status(const struct scene *s)
     b.drill_time = b.restore_time = dc_json_int(s->objects, "b.drill");
     b.losses = get_text(s, "b.losses");
     b.is_last_verified = dc_json_bool(s->objects, "b.verified");
+    b.has_live_files = dc_json_bool(s->objects, "b.live");
     b.damage = get_text(s, "b.damage");
     b.hold = b.key = b.access = b.outdated = get_text(s, "b.texts");
     b.missing_volumes = b.last_copy_of = b.kept_as = answer.lost = answer.unfinished = names;
@@ -108,6 +109,7 @@ TEST(the_list_follows_the_bucket_but_keeps_newer_results)
         {"the agent reports losses", "b.losses=LiveFiles", "losses=LiveFiles"},
         {"recorded losses are kept", "b={} " BACKUP "losses=['x']", "losses=x unchanged"},
         {"the last verified backup", "b.verified=true", "lastVerified"},
+        {"a live backup", "b.live=true", "liveFiles"},
         {"the agent reports damage", "b.damage=x b.suspect=true", "suspect damage=x"},
         {"lost backups are kept without a response",
          "e.status.lost=['x'] e.status.unfinished=['y']", "unfinished=y lost=x unchanged"},

@@ -99,9 +99,10 @@ static void describe_child(struct scene *s)
     scene_add(s, true, "of:%s", dc_uid(dc_ex_find_owner(s->view, scene_get(s, "c"))));
     dc_ex_add_stored_backup(export, child, list);
     json_array_foreach (list, i, entry)
-        scene_add(s, true, "listed:%zu%s",
+        scene_add(s, true, "listed:%zu%s%s",
                   json_array_size(json_object_get(entry, "lastCopyOf")),
-                  dc_json_text_or_empty(entry, "leftOut"));
+                  dc_json_text_or_empty(entry, "leftOut"),
+                  dc_json_bool(entry, "liveFiles") ? ",live" : "");
 }
 
 #define CHILD                                                        \
@@ -127,6 +128,8 @@ TEST(only_the_exports_own_child_adds_a_backup)
         {"a stored backup with omitted files",
          STORED "c.status.contents=[{},{'name':'v','leftOut':'socket'}]",
          "present of:e listed:1v: socket"},
+        {"a stored live backup", STORED "c.status.servers=[{'liveUID':'u'}]",
+         "present of:e listed:1,live"},
         {"a deleted child that is not listed yet", STORED "c" DELETING,
          "present of:e listed:1"},
         {"a backup that is listed already", STORED LISTED, "present of:e listed:0"},

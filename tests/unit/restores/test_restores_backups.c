@@ -289,7 +289,8 @@ static void describe_backup(struct scene *s)
     scene_add(s, dc_json_at(described, "status.workload"), "workload");
     scene_add(s, dc_json_at(described, "status.creationTime"), "time");
     scene_add(s, dc_json_at(spec, "decryption"), "key");
-    scene_add(s, dc_json_at(described, "status.sourceIndications"), "rolling");
+    const json_t *indications = dc_json_at(described, "status.sourceIndications");
+    scene_add(s, indications, "%s", dc_json_str(json_array_get(indications, 0), "indication"));
     const char *vm = dc_json_label(
         dc_json_at(json_array_get(dc_json_at(described, "status.volumes"), 0), "claim"),
         DC_LABEL_VM_STATE);
@@ -301,7 +302,8 @@ static const struct scene_case no_part_of_a_backup_is_dropped[] = {
     {"a volume without a manifest", LISTED "volumes.1.claim=null", "failure volumes=0"},
     {"a workload without a spec", "db=null " LISTED "workload.spec=null", "failure volumes=0"},
     {"a workload", "e.spec.destination.encryption.secretRef=k", "volumes=2 workload time key"},
-    {"a rolling backup", LISTED "rolling=true", "volumes=2 workload time rolling"},
+    {"a rolling backup", LISTED "rolling=true", "volumes=2 workload time Rolling"},
+    {"a live backup", LISTED "liveFiles=true", "volumes=2 workload time LiveFiles"},
     {"a PVC that was split",
      THEN(ROLE("a", "data"), ROLE("b", "data")) NOW(ROLE("a", "x"), ROLE("b", "y")),
      "volumes=3 workload time"},

@@ -559,11 +559,13 @@ static void describe_rolling_notice(struct scene *s)
 
     dc_wr_add_consistency_notices(status, &f);
     scene_add(s, dc_json_bool(status, "sourceRolling"), "rolling");
+    scene_add(s, dc_json_bool(status, "sourceLiveFiles"), "live");
 }
 
 static const struct scene_case a_restore_reports_volumes_from_different_stops[] = {
     {"two volumes", "", "rolling"},
     {"one of them", "status.volumes=[{}]", ""},
+    {"a live backup", "snapshot.status.sourceIndications.0.indication=LiveFiles", "live"},
     {"the replicas stopped together", "snapshot.status.sourceIndications.0.indication=Stopped",
      ""},
 };

@@ -38,6 +38,7 @@ static void describe_coverage(struct scene *s)
     scene_add(s, c.backup, "%s@%d", c.backup, (int)c.backup_s);
     scene_add(s, c.drill_s, "drill@%d", (int)c.drill_s);
     scene_add(s, c.losses, "losses");
+    scene_add(s, c.has_live_files, "live");
     SCENE_FLAG(s, c, is_drill_overdue);
     SCENE_FLAG(s, c, has_earlier_backups);
 }
@@ -47,6 +48,7 @@ static void describe_coverage(struct scene *s)
 
 static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
     {"a recent scheduled backup", "", GOOD},
+    {"a live backup", LAST "liveFiles=true", GOOD " live"},
     {"a manual schedule", "cron.spec={'schedule':'@manual'}", "Unscheduled by:e new@30"},
     {"a deleted schedule", "cron.kind=null", "Unscheduled by:e new@30"},
     {"a suspended schedule", "cron.spec.suspend=true", "Unscheduled by:e new@30"},

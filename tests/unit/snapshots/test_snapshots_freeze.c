@@ -155,6 +155,8 @@ static void act(struct world *w, enum dc_ws_action action)
     case DC_WS_BEGIN:
     case DC_WS_REFUSE:
     case DC_WS_PROVISION:
+    case DC_WS_READ_LIVE:
+    case DC_WS_END_LIVE:
     case DC_WS_RESUME:
         break;
     case DC_WS_GROUP_LABEL:

@@ -162,6 +162,8 @@ static void act(struct world *w, enum dc_ws_action action)
     case DC_WS_BEGIN:
     case DC_WS_REFUSE:
     case DC_WS_PROVISION:
+    case DC_WS_READ_LIVE:
+    case DC_WS_END_LIVE:
     case DC_WS_RESUME:
         break;
     }
