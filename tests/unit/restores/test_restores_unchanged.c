@@ -170,6 +170,8 @@ static const struct scene_case ephemeral_volumes_are_not_restored[] = {
     {"so does a generated one", GONE("job-tmp", JOB("ci-"))},
     {"an earlier pod of the same Job", GONE("my-ci-x7k2p-tmp", JOB("my-ci-"))},
     {"an earlier Job of a CronJob", GONE("ci-29000001-x7k2p-tmp", JOB("ci-29000061-"))},
+    {"the shortest revision", GONE("ci-x7k2p-tmp", JOB("ci-290061-"))},
+    {"it does not end the prefix", STAYS("ci-x7k2p-tmp", JOB("ci-290061--"))},
     {"an unrelated pod", STAYS("my-x7k2p-tmp", JOB("my-ci-"))},
     {"the snapshot is of the pod",
      GONE("p-tmp",
