@@ -26,6 +26,11 @@ static enum dc_quota_room get_room(const struct scene *s)
     return room;
 }
 
+static enum dc_reader_state get_reader_state(const struct scene *s)
+{
+    return IS("reader") ? DC_READER_READY : IS("ending") ? DC_READER_ENDING : DC_READER_NONE;
+}
+
 static void plan_push(struct scene *s)
 {
     static const char *const phases[] = {[DC_EX_PENDING] = "pending",
@@ -65,9 +70,7 @@ static void plan_push(struct scene *s)
                      .served = IS("stopped") ? DC_EX_STOPPED : DC_EX_READABLE,
                      .outdated = IS("written"),
                      .awaits_pods = IS("lagging"),
-                     .reader.state = IS("reader")   ? DC_READER_READY
-                                     : IS("ending") ? DC_READER_ENDING
-                                                    : DC_READER_NONE,
+                     .reader.state = get_reader_state(s),
                      .has_own_copy = IS("copy"),
                      .worker.remains = IS("worker"),
                      .read_lock.state =
@@ -78,6 +81,7 @@ static void plan_push(struct scene *s)
     };
     const struct dc_ex_pushing pushing = {.has_credentials = !IS("anonymous"),
                                           .has_reader = IS("readers"),
+                                          .awaits_verdict = IS("frozen"),
                                           .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
                                           .is_workload = IS("workload"),
                                           .needs_prefix = IS("unreserved"),
@@ -149,6 +153,7 @@ TEST(success_needs_an_undisturbed_upload_and_the_manifests)
          "running Pushing end-reader released"},
         {"the reader pod is terminating", UPLOADED "ending=true", "running Pushing released"},
         {"another volume has a reader pod", ALL_UPLOADED "readers=true", "running Pushing"},
+        {"a live snapshot is still frozen", ALL_UPLOADED "frozen=true", "running Pushing"},
         {"stopped before the end", UPLOADED "done=0", "pending Starting start"},
         {"uploaded but not released", "done=1", "running Pushing"},
         {"the manifests are due", ALL_UPLOADED, "running Pushing manifests"},
