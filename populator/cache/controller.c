@@ -338,8 +338,8 @@ static const struct dc_reconciler store_reconciler = {
 };
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT};
-static const struct dc_reconciler *const reconcilers[] = {&store_reconciler,
-                                                          &dc_cache_status_reconciler};
+static const struct dc_reconciler *const reconcilers[] = {
+    &store_reconciler, &dc_cache_status_reconciler, &dc_cache_query_reconciler};
 static const struct dc_watch watches[] = {{DC_KUBE_PVC, .changed = count_hit},
                                           {.kind = DC_KUBE_PV},
                                           {.kind = DC_KUBE_STORAGECLASS},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cache/status.c - reports in an Import's status what is cached for it, or why nothing is. The
- * fields are defined in deploy/crds/imports.yaml.
+ * fields are defined in deploy/crds/imports.yaml. Answers queries about DataSources likewise.
  */
 #include "cache/status.h"
 
@@ -11,7 +11,10 @@
 #include "plan/plan.h"
 #include "runtime/condition.h"
 #include "runtime/process/runtime.h"
+#include "runtime/query_names.h"
+#include "runtime/storage/cache_annotations.h"
 #include "shared/volumes/cache_pvc.h"
+#include "shared/volumes/clone_origin.h"
 
 struct cache_summary {
     json_int_t volumes, spares;
@@ -161,4 +164,55 @@ const struct dc_reconciler dc_cache_status_reconciler = {
     .selects = select_import,
     .log_key = "import",
     .reconcile = reconcile_import,
+};
+
+/* --- DataSources --- */
+
+/* Covers all versions that are cached, also while the DataSource itself has none. */
+static json_t *describe_published_cache(struct dc_view *view, const json_t *datasource)
+{
+    const json_t *clone =
+        dc_build_publishers_clone(view, dc_name(datasource),
+                                  json_pack("{ss ss}", "namespace", dc_namespace(datasource),
+                                            "dataSourceUID", dc_uid(datasource)),
+                                  dc_make_cache_spec(datasource));
+    DC_AUTO(dc_cache_observation_done) struct dc_cache_observation s = {0};
+    char source[DC_CACHE_HASH_SIZE];
+
+    if (!dc_cache_hash_source(clone, false, source))
+        return NULL;
+    dc_cache_observe(view, source, &s);
+    const struct cache_summary sum = summarize_cache(view, &s);
+    json_t *cache = build_cache_status(clone, &sum);
+
+    (void)dc_json_put(cache, "name", json_string(dc_name(datasource)));
+    return cache;
+}
+
+static void answer_query(struct dc_view *view, const json_t *clone, void *state,
+                         struct dc_outcome *out)
+{
+    const json_t *all = dc_view_in_namespace(view, DC_KUBE_DATASOURCE, dc_namespace(clone));
+    const json_t *datasource;
+    json_t *items = json_array();
+    size_t i;
+
+    (void)state;
+    json_array_foreach (all, i, datasource)
+        if (dc_asks_for_cache(datasource))
+            (void)json_array_append_new(items, describe_published_cache(view, datasource));
+    out->finished = true;
+    dc_set_status(out, dc_make_query_status(DC_QUERY_CACHES, items));
+}
+
+static bool select_query(const struct dc_runtime_config *config, const json_t *clone)
+{
+    return !config->release && dc_is_open_query(clone, DC_QUERY_CACHES);
+}
+
+const struct dc_reconciler dc_cache_query_reconciler = {
+    .kind = DC_KUBE_CLONE,
+    .selects = select_query,
+    .log_key = "clone",
+    .reconcile = answer_query,
 };

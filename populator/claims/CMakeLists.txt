@@ -9,7 +9,7 @@ decant_library(claims CONVERSION
         sources/imports.c sources/pinned_version.c sources/probe.c sources/probe_pods.c sources/secret_changes.c
         sources/shared_listings.c sources/uploads.c
         status/failure_tracking.c status/metrics.c status/outages.c status/population.c status/restored_claims.c
-        status/clone_version.c status/wrong_api_group.c
+        status/catalogue.c status/clone_version.c status/wrong_api_group.c
         upkeep/agent_health_checks.c upkeep/autoscaler_guards.c upkeep/bundle_report.c upkeep/bundle_secrets.c upkeep/device_proxies.c
         upkeep/device_snapshots.c upkeep/front_class_binding.c upkeep/front_classes.c upkeep/proxy_pvcs.c
         upkeep/read_locks.c upkeep/reader_pods.c upkeep/uninstall.c upkeep/view_sources.c

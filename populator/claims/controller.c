@@ -15,6 +15,7 @@
 #include "claims/sources/probe.h"
 #include "claims/sources/probe_pods.h"
 #include "claims/sources/uploads.h"
+#include "claims/status/catalogue.h"
 #include "claims/status/clone_version.h"
 #include "claims/status/outages.h"
 #include "claims/status/population.h"
@@ -268,7 +269,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_read_lock_reconciler,       &dc_read_fence_reconciler,
     &dc_device_content_reconciler,  &dc_probe_pod_reconciler,
     &dc_reused_volume_reconciler,   &dc_replaced_volume_reconciler,
-    &dc_reader_pod_reconciler,      &dc_clone_version_reconciler};
+    &dc_reader_pod_reconciler,      &dc_clone_version_reconciler,
+    &dc_catalogue_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

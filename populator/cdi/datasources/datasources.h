@@ -12,9 +12,6 @@
 
 extern const struct dc_controller dc_datasources_controller; /* Takes no settings. */
 
-/* Label on a DataSource or image, with the name of the DataImportCron that manages it. */
-#define DC_DS_LABEL_CRON "cdi.kubevirt.io/dataImportCron"
-
 /*
  * Whether a label should be propagated: those under kubevirt.io and its subdomains, except
  * Decant's own and the DataImportCron's.

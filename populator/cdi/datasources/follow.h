@@ -12,12 +12,6 @@
 #include "runtime/frame/reconciler.h"
 
 /*
- * On a DataSource: the creation time and name of the WorkloadSnapshot that was published last.
- * Only a later one is published, so a rollback stays in force.
- */
-#define DC_ANNOTATION_PUBLISHED "protection.decant.dev/published"
-
-/*
  * Adds status.next and the condition UpToDate to out->status, and switches the DataSource when
  * it is time. `prepared` is the runtime's `prepared_versions`.
  */

@@ -12,6 +12,14 @@
 
 #include "runtime/frame/view.h"
 
+/* Label on a DataSource or image, with the name of the DataImportCron that manages it. */
+#define DC_DS_LABEL_CRON "cdi.kubevirt.io/dataImportCron"
+/*
+ * On a DataSource: the creation time and name of the WorkloadSnapshot that was published last.
+ * Only a later one is published, so a rollback stays in force.
+ */
+#define DC_ANNOTATION_PUBLISHED "protection.decant.dev/published"
+
 enum dc_ds_kind { DC_DS_NOTHING, DC_DS_CLAIM, DC_DS_SNAPSHOT, DC_DS_DATASOURCE };
 
 /* A reference to an object. Strings are borrowed, and are "" for DC_DS_NOTHING. */
