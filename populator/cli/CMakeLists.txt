@@ -34,6 +34,8 @@ file(CONFIGURE OUTPUT crds.c @ONLY
 decant_library(cli
     SOURCES features.c options.c shell_completion.c
         ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
+        catalogue/grants.c catalogue/list_catalogue.c catalogue/publication.c catalogue/publish.c
+        catalogue/query.c
         common/backup_names.c common/cluster_session.c common/confirm.c common/confirm_retention.c
         common/content_type.c common/controller_lease.c common/find_installation.c common/manifests.c
         common/missing_kind.c common/new_pvc.c common/object_name.c common/preflight.c common/pvc_status.c
@@ -69,7 +71,7 @@ decant_feature(PROTECTION decant_cli
         protect/restores/restore_spec.c
         protect/schedules/backup_now.c protect/schedules/change_schedule.c
         protect/schedules/expiring_snapshots.c protect/schedules/hold.c protect/schedules/schedule.c
-        protect/schedules/schedule_options.c
+        protect/schedules/publish_snapshot.c protect/schedules/schedule_options.c
         protect/snapshots/list_snapshots.c protect/snapshots/snapshot.c protect/snapshots/snapshot_spec.c
         status/list_protection.c
         transfer/download.c transfer/download_clone.c transfer/download_export.c transfer/download_file.c

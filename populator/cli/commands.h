@@ -14,6 +14,10 @@
 
 enum copy_exit cli_import(const struct cli_settings *s);
 enum copy_exit cli_clone(const struct cli_settings *s);
+enum copy_exit cli_publish(const struct cli_settings *s);
+/* decant publish with --snapshot. */
+enum copy_exit cli_publish_snapshot(const struct cli_settings *s);
+enum copy_exit cli_catalogue(const struct cli_settings *s);
 enum copy_exit cli_retry(const struct cli_settings *s);
 enum copy_exit cli_schedule(const struct cli_settings *s);
 enum copy_exit cli_status(const struct cli_settings *s);

@@ -37,6 +37,7 @@
     ROW("hold", cli_hold, cli_settings) \
     ROW("move", cli_move, cli_settings) \
     ROW("protection", cli_protection, cli_settings) \
+    ROW("publish --snapshot", cli_publish_snapshot, cli_settings) \
     ROW("push", copy_run_push, copy_settings) \
     ROW("restore", cli_restore, cli_settings) \
     ROW("schedule", cli_schedule, cli_settings) \

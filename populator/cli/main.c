@@ -41,8 +41,9 @@ static void reserve_standard_streams(void)
 static const struct dc_manual_row transfers[] = {
     {"import", "Populate a new PVC from a URL"},
     {"upload", "Populate a PVC from your computer"},
-    {"clone", "Copy a PVC or a VolumeSnapshot to a new PVC"},
+    {"clone", "Copy a PVC, VolumeSnapshot or DataSource to a new PVC"},
     {"download", "Save the contents of a PVC to a local file"},
+    {"publish, catalogue", "Offer data to other namespaces; list what is offered"},
     {0},
 };
 static const struct dc_manual_row protection[] = {

@@ -36,6 +36,15 @@ static const struct dc_manual_row examples[] = {
     {"kubectl decant clone disk --to disk-2", "Copy a PVC."},
     {"kubectl decant clone disk --to disk-2 --dry-run -o yaml",
      "Print the manifests that copy a PVC."},
+    {"kubectl decant clone datasource/prices --source-namespace data --to prices",
+     "Copy the current version of a DataSource in the namespace data."},
+    {"kubectl decant publish prices pvc/prices-v2 --to team-a --to team-b",
+     "Let two namespaces clone a PVC under the name prices. The same command approves a new "
+     "version, or rolls back to an earlier one."},
+    {"kubectl decant publish prices --withdraw team-b", "End the access of a namespace."},
+    {"kubectl decant publish deps pvc/warm --snapshot --spares 2",
+     "Publish a new snapshot of a PVC, once two clones of it are ready."},
+    {"kubectl decant catalogue", "List the DataSources that your namespace may clone."},
     {"kubectl decant download fedora --to fedora.qcow2",
      "Save the disk in a PVC as a local file, and verify it. After an interruption, the same "
      "command resumes the download."},
@@ -295,6 +304,35 @@ OPTION(content, content, CHOICE, "content", "auto|image|archive|files",
 OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
        "With --content archive: also create device nodes. Default: reject an archive that "
        "contains any.");
+OPTION(if_none, if_none, CHOICE, "if-none", "wait|empty",
+       "What to do if the DataSource has no version yet. empty creates an empty volume, and "
+       "requires --size. Default: wait.");
+
+/* Options of decant publish. */
+OPTION(granted, granted, LIST, "to", "NAMESPACE",
+       "Let this namespace clone the DataSource, with a ReferenceGrant. Earlier grants remain. "
+       "May be repeated.");
+OPTION(withdrawn, withdrawn, LIST, "withdraw", "NAMESPACE",
+       "Delete the ReferenceGrant of this namespace. Its populated PVCs keep their data. May "
+       "be repeated.");
+OPTION(spares, spares, U64, "spares", "N",
+       "Enable the cache, and keep this many clones ready for new PVCs. Default: unchanged, or "
+       "0 for a new DataSource.",
+       .max = 100);
+OPTION(no_cache, no_cache, FLAG, "no-cache", NULL,
+       "Clone each PVC directly from the source. Default: unchanged, or one cache for all "
+       "namespaces if the DataSource is new.");
+OPTION(publish_snapshot, from_snapshot, FLAG, "snapshot", NULL,
+       "Take a snapshot of the PVC, which may be in use, and publish that when its cached "
+       "volumes are ready.");
+OPTION(
+    stop_to_publish, stop, FLAG, "stop", NULL,
+    "With --snapshot, for storage without CSI snapshots: stop the pods that use the PVC, and "
+    "publish a copy. Later runs keep this setting.");
+OPTION(
+    schedule_name, name, STRING, "name", "SCHEDULE",
+    "With --snapshot: the schedule that takes and keeps the snapshots. Default: the one that "
+    "the DataSource follows, or publish-DATASOURCE.");
 
 /* Options for transfers through the gateway. */
 OPTION(file_name, file_name, STRING, "file-name", "NAME",
@@ -362,6 +400,8 @@ static const struct command {
     enum copy_exit (*run)(const struct cli_settings *s);
     size_t offset; /* Offset of the positional argument in struct cli_settings. */
     struct dc_positional_arg word;
+    size_t second_offset; /* The same for a second positional argument, if there is one. */
+    struct dc_positional_arg second_word;
     const struct dc_opt *options[CLI_OPTS_MAX - 1];
 } commands[] = {
     {"decant import", "Populate a new PVC from a URL.", cli_import,
@@ -371,11 +411,22 @@ static const struct command {
               "URL. For an S3 store other than Amazon's, use s3+https://ENDPOINT/BUCKET/KEY."),
      .options = {NEW_PVC, CONTENT, &disk, &checksum, &checksum_file, &secret, &ca_config_map,
                  &trust_system_cas, STARTING, NAMESPACED}},
-    {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
+    {"decant clone", "Copy a PVC, VolumeSnapshot or DataSource to a new PVC.", cli_clone,
      WORD(object, "PVC",
-          .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. To move a PVC under its "
-                  "own name, use `decant move`."),
-     .options = {NEW_PVC, &source_ns, &accept_loss, STARTING, NAMESPACED}},
+          .help = "PVC to copy, NAMESPACE/PVC, volumesnapshot/NAME or datasource/NAME. To move "
+                  "a PVC under its own name, use `decant move`."),
+     .options = {NEW_PVC, &source_ns, &if_none, &accept_loss, STARTING, NAMESPACED}},
+    {"decant publish", "Offer a PVC or VolumeSnapshot under a stable name.", cli_publish,
+     WORD(object, "DATASOURCE", .help = "DataSource to create or change."),
+     .second_offset = offsetof(struct cli_settings, version),
+     .second_word = {.name = "VERSION",
+                     .optional = true,
+                     .help = "pvc/NAME or volumesnapshot/NAME, which new PVCs are cloned from. "
+                             "Default: unchanged, or none for a new DataSource."},
+     .options = {&granted, &withdrawn, &spares, &no_cache, &publish_snapshot, &stop_to_publish,
+                 &schedule_name, &dry_run, &watch, &cli_option_timeout, NAMESPACED}},
+    {"decant catalogue", "List the DataSources that a namespace may clone.", cli_catalogue,
+     .options = {NAMESPACED}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,
      WORD(file, "FILE",
           .help = "Disk image, block device, archive, directory or ordinary file; or - for "
@@ -399,8 +450,8 @@ static const struct command {
     {"decant protection",
      "List every PVC with its last backup and its last restore test (drill).", cli_protection,
      .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
-    {"decant cache", "Show the cached and pre-provisioned volumes of Imports.", cli_cache,
-     .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
+    {"decant cache", "Show the cached and pre-provisioned volumes of Imports and DataSources.",
+     cli_cache, .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,
      .options = {&cli_option_namespace, &all_namespaces, CLUSTER}},
     {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot,
@@ -454,7 +505,7 @@ static_assert(DC_LEN(commands) == CLI_COMMANDS, "CLI_COMMANDS is the length of t
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 {
     *t = (struct cli_tables){0};
-    *s = (struct cli_settings){.stall_timeout_s = 300};
+    *s = (struct cli_settings){.stall_timeout_s = 300, .spares = CLI_SPARES_UNCHANGED};
     for (size_t i = 0; i < CLI_COMMANDS; i++) {
         const struct command *c = &commands[i];
 
@@ -462,6 +513,8 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
             t->opts[i][k] = dc_opt_bind(c->options[k], s);
         t->words[i][0] = c->word;
         t->words[i][0].value = (void *)((char *)s + c->offset);
+        t->words[i][1] = c->second_word;
+        t->words[i][1].value = (void *)((char *)s + c->second_offset);
         t->commands[i] = (struct dc_program){.name = c->name,
                                              .summary = c->summary,
                                              .opts = t->opts[i],

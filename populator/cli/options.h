@@ -44,7 +44,7 @@ struct cli_settings {
     unsigned volume_mode, access_mode, content, progress;
 
     unsigned dry_run;   /* An enum cli_dry_run. */
-    bool from_snapshot; /* Option of decant download. */
+    bool from_snapshot; /* Option of decant download and decant publish. */
     bool no_wait, waits_for_consumer;
     const char *secret, *ca_config_map; /* Options of decant import and decant schedule. */
     const char *checksum_file, *disk;   /* Options of decant import. */
@@ -59,7 +59,15 @@ struct cli_settings {
     struct dc_opt_list accepted_losses; /* --accept-loss. */
     bool yes;                           /* Do not ask before backups are deleted. */
     bool again, allow_mixed;            /* Options of decant restore. */
+    /* Options of decant publish. `version` is its second argument, or NULL. */
+    const char *version;
+    struct dc_opt_list granted, withdrawn; /* Namespaces of --to and --withdraw. */
+    uint64_t spares;                       /* CLI_SPARES_UNCHANGED if not given. */
+    bool no_cache;
+    unsigned if_none; /* An enum cli_if_none, for decant clone. */
 };
+
+#define CLI_SPARES_UNCHANGED UINT64_MAX
 
 /* The values of these enums must be in the same order as the choices in options.c. */
 enum cli_format {
@@ -82,6 +90,7 @@ enum cli_content {
     CLI_CONTENT_ARCHIVE,
     CLI_CONTENT_FILES
 };
+enum cli_if_none { CLI_IF_NONE_WAIT, CLI_IF_NONE_EMPTY };
 enum cli_dry_run { CLI_DRY_RUN_NONE, CLI_DRY_RUN_CLIENT, CLI_DRY_RUN_SERVER };
 
 /* Options shared with decant backups. Their values are in struct cli_settings. */
@@ -89,7 +98,7 @@ extern const struct dc_opt cli_option_kubeconfig, cli_option_context, cli_option
     cli_option_no_wait, cli_option_watch_anyway, cli_option_timeout, cli_option_yes;
 
 #define CLI_OPTS_MAX 32
-#define CLI_COMMANDS 18
+#define CLI_COMMANDS 20
 
 /*
  * The option tables. They point to each other and to the settings, so neither may be moved
@@ -97,7 +106,7 @@ extern const struct dc_opt cli_option_kubeconfig, cli_option_context, cli_option
  */
 struct cli_tables {
     struct dc_opt opts[CLI_COMMANDS][CLI_OPTS_MAX];
-    struct dc_positional_arg words[CLI_COMMANDS][2];
+    struct dc_positional_arg words[CLI_COMMANDS][3];
     struct dc_program commands[CLI_COMMANDS];
 };
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s);

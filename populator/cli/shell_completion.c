@@ -43,6 +43,28 @@ static void offer_objects(const struct cli_settings *settings, enum dc_kube_kind
             copy_print_line(stdout, "%.*s%s", (int)(name - typed), typed, dc_name(object));
 }
 
+/* Completes a name after a prefix such as "volumesnapshot/". Returns false if there is none. */
+static bool offer_clone_sources(const struct cli_settings *s, const char *typed)
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_PVC, DC_KUBE_SNAPSHOT,
+                                              DC_KUBE_DATASOURCE};
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        if (cli_strip_kind(typed, kinds[i]) != typed) {
+            offer_objects(s, kinds[i], typed);
+            return true;
+        }
+    return false;
+}
+
+static enum directive offer_prefixes(const char *const *prefixes, size_t n, const char *typed)
+{
+    for (size_t i = 0; i < n; i++)
+        if (dc_starts_with(prefixes[i], typed))
+            puts(prefixes[i]);
+    return NO_FILES_OR_SPACE;
+}
+
 static enum directive offer_values(const struct cli_settings *s, const char *placeholder,
                                    const char *typed)
 {
@@ -50,6 +72,8 @@ static enum directive offer_values(const struct cli_settings *s, const char *pla
                                         "TARGET", "DISK", "URL"};
     static const char *const workloads[] = {"vm/", "statefulset/", "deployment/", "pod/",
                                             "pvc/"};
+    static const char *const versions[] = {"pvc/", "volumesnapshot/"};
+    const bool is_version = strcmp(placeholder, "VERSION") == 0;
     const bool is_workload =
         strcmp(placeholder, "KIND/NAME") == 0 || strcmp(placeholder, "WHAT") == 0;
     enum dc_kube_kind kind;
@@ -57,15 +81,16 @@ static enum directive offer_values(const struct cli_settings *s, const char *pla
     for (size_t i = 0; i < DC_LEN(paths); i++)
         if (strcmp(placeholder, paths[i]) == 0)
             return OFFER_FILES;
+    if ((is_version || strcmp(placeholder, "PVC") == 0) && offer_clone_sources(s, typed))
+        return NO_FILES;
+    if (is_version)
+        return offer_prefixes(versions, DC_LEN(versions), typed);
     if ((is_workload && cli_split_workload(typed, &kind)) ||
         cli_find_placeholder_kind(placeholder, &kind)) {
         offer_objects(s, kind, typed);
         return NO_FILES;
     }
-    for (size_t i = 0; is_workload && i < DC_LEN(workloads); i++)
-        if (dc_starts_with(workloads[i], typed))
-            puts(workloads[i]);
-    return is_workload ? NO_FILES_OR_SPACE : NO_FILES;
+    return is_workload ? offer_prefixes(workloads, DC_LEN(workloads), typed) : NO_FILES;
 }
 
 enum copy_exit cli_complete(const struct dc_tool *tool, const struct cli_settings *s, int argc,

@@ -44,15 +44,20 @@ int cli_create_manifest(struct cli_session *s, struct cli_manifest m, json_t **r
 int cli_print_manifests(struct cli_session *s, const struct cli_manifest *m, size_t n,
                         struct dc_err *err)
 {
+    for (size_t i = 0; i < n && s->settings->dry_run == CLI_DRY_RUN_SERVER; i++)
+        if (cli_validate_manifest(s, m[i], err) != 0)
+            return -1;
+    return cli_print_validated_manifests(s, m, n, err);
+}
+
+int cli_print_validated_manifests(const struct cli_session *s, const struct cli_manifest *m,
+                                  size_t n, struct dc_err *err)
+{
     dc_autojson json_t *items = json_array();
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         if (json_array_append_new(items, json_deep_copy(m[i].object)) != 0)
             return cli_fail_invalid_text(err, "an argument");
-        if (s->settings->dry_run == CLI_DRY_RUN_SERVER &&
-            cli_validate_manifest(s, m[i], err) != 0)
-            return -1;
-    }
     if (s->settings->output == CLI_OUTPUT_JSON && !cli_uses_yaml())
         return cli_print_json(
             json_pack("{ss ss sO}", "apiVersion", "v1", "kind", "List", "items", items), err);

@@ -16,6 +16,9 @@ int cli_create_manifest(struct cli_session *s, struct cli_manifest m, json_t **r
 /* Print YAML documents, or a List with -o json. */
 int cli_print_manifests(struct cli_session *s, const struct cli_manifest *m, size_t n,
                         struct dc_err *err);
+/* Like cli_print_manifests(), but leaves the validation for --dry-run=server to the caller. */
+int cli_print_validated_manifests(const struct cli_session *s, const struct cli_manifest *m,
+                                  size_t n, struct dc_err *err);
 /* Apply a merge patch, which is consumed, to an object in the session's namespace. */
 int cli_patch_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                      json_t *patch, struct dc_err *err);

@@ -43,25 +43,43 @@ static bool is_kind_missing(struct cli_session *s, const struct dc_kube_resource
            is_unlisted(s, path, "APIResourceList", "resources", r->plural);
 }
 
+/* Return how to install a kind that commands depend on, or "" for any other kind. */
+static const char *get_remedy(enum dc_kube_kind kind)
+{
+    if (kind == DC_KUBE_DATASOURCE)
+        return ". Ask an administrator to apply deploy/catalogue, or to set the Helm value "
+               "catalogue.enabled";
+    if (kind == DC_KUBE_REFERENCEGRANT)
+        return ". Ask an administrator to apply deploy/optional/referencegrant-crd.yaml";
+    if (strcmp(dc_kube_resource(kind)->group, DC_PROTECTION_GROUP) == 0)
+        return ". Ask an administrator for Decant's default installation, which includes "
+               "snapshots, exports and backups";
+    return "";
+}
+
+int cli_require_kind(struct cli_session *s, enum dc_kube_kind kind, struct dc_err *err)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+    if (!is_kind_missing(s, r))
+        return 0;
+    return dc_fail(err, DC_NOT_FOUND, 0, "this cluster does not serve %ss%s", r->kind,
+                   get_remedy(kind));
+}
+
 void cli_explain_missing_kind(struct cli_session *s, struct cli_api_call *q)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(q->request.ref.kind);
-    const bool is_protection = strcmp(r->group, DC_PROTECTION_GROUP) == 0;
+    const enum dc_kube_kind kind = q->request.ref.kind;
     const bool is_list = q->request.verb == DC_KUBE_LIST;
-    const bool is_optional =
-        dc_get_feature(q->request.ref.kind)[0] || q->request.ref.kind == DC_KUBE_DATASOURCE;
+    struct dc_err missing = {0};
 
-    if (!is_protection && !(is_list && is_optional))
+    if (!get_remedy(kind)[0] && !(is_list && dc_get_feature(kind)[0]))
         return;
     if (q->answer != DC_KUBE_DENIED &&
         (q->answer != DC_KUBE_NOT_FOUND || dc_json_str(q->body, "details.name")))
         return;
-    if (!is_kind_missing(s, r))
+    if (cli_require_kind(s, kind, &missing) == 0)
         return;
     q->answer = is_list ? DC_KUBE_NOT_FOUND : DC_KUBE_INVALID;
-    dc_err_clear(&q->err);
-    (void)dc_fail(&q->err, DC_NOT_FOUND, 0, "this cluster does not serve %ss%s", r->kind,
-                  is_protection ? ". Ask an administrator for Decant's default installation, "
-                                  "which includes snapshots, exports and backups"
-                                : "");
+    q->err = missing;
 }

@@ -15,6 +15,7 @@ static const char *const short_names[DC_KUBE_KINDS][3] = {
     [DC_KUBE_POD] = {"po"},
     [DC_KUBE_PVC] = {"pvc"},
     [DC_KUBE_SNAPSHOT] = {"vs"},
+    [DC_KUBE_DATASOURCE] = {"das"},
     [DC_KUBE_VOLUMEEXPORT] = {"vex"},
     [DC_KUBE_WORKLOADSNAPSHOT] = {"wsnap", "snapshot", "schedule"},
     [DC_KUBE_WORKLOADRESTORE] = {"wrest", "restore"},
@@ -77,6 +78,7 @@ bool cli_find_placeholder_kind(const char *placeholder, enum dc_kube_kind *ret)
     } kinds[] = {
         {"PVC", DC_KUBE_PVC},
         {"NAMESPACE", DC_KUBE_NAMESPACE},
+        {"DATASOURCE", DC_KUBE_DATASOURCE},
         {"CLASS", DC_KUBE_STORAGECLASS},
         {"SECRET", DC_KUBE_SECRET},
         {"CONFIGMAP", DC_KUBE_CONFIGMAP},

@@ -22,6 +22,7 @@
 #include "runtime/storage/claim_data.h"
 #include "runtime/wrong_api_group.h"
 #include "shared/source_spec/content_record.h"
+#include "shared/volumes/clone_origin.h"
 
 /* Estimates above 100 hours are meaningless, and are not shown. */
 #define ETA_MAX_S 360000
@@ -259,7 +260,7 @@ json_t *cli_claim_json(const struct cli_claim *c)
     uint64_t eta_s = 0;
     bool has_eta = cli_claim_eta(c, &eta_s);
     dc_autojson json_t *content = cli_claim_is_done(c) ? cli_read_content(c->pvc) : NULL;
-    const enum dc_content_match match = dc_compare_content(content, c->import);
+    const enum dc_content_match match = dc_compare_content(content, c->source);
 
     return json_pack(
         "{ss ss ss so sI so so so ss ss ss ss ss sO* so*}", "namespace", c->ns, "name", c->name,
@@ -316,15 +317,21 @@ struct cli_claim_list cli_claim_list_make(const json_t *claims, const json_t *po
     return s;
 }
 
-void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports)
+void cli_claim_list_add_sources(struct cli_claim_list *s, enum dc_kube_kind kind,
+                                const json_t *sources)
 {
-    dc_autojson json_t *by_name = cli_index_by_name(imports);
+    dc_autojson json_t *by_name = cli_index_by_name(sources);
 
     for (struct cli_claim *c = s->claims; c < s->claims + s->n; c++) {
-        if (!dc_is_our_claim(c->pvc) || strcmp(dc_claim_source_kind(c->pvc), "Import") != 0)
+        if (!dc_is_our_claim(c->pvc) ||
+            strcmp(dc_claim_source_kind(c->pvc), dc_kube_resource(kind)->kind) != 0)
             continue;
         dc_autofree char *key = dc_xasprintf("%s/%s", c->ns, dc_claim_source_name(c->pvc));
-        c->import = json_object_get(by_name, key);
+        const json_t *source = json_object_get(by_name, key);
+
+        if (kind == DC_KUBE_IMPORT ||
+            dc_is_clone_of_data_source(json_object_get(source, "spec")))
+            c->source = source;
     }
 }
 

@@ -42,7 +42,7 @@ struct cli_claim {
     int64_t progress_s;
     enum dc_state state;
     const json_t *pvc;    /* NULL if only the Population exists. */
-    const json_t *import; /* NULL unless cli_claim_list_add_imports() has found it. */
+    const json_t *source; /* NULL unless cli_claim_list_add_sources() has found it. */
 };
 
 /*
@@ -105,8 +105,12 @@ struct cli_claim_list {
  */
 struct cli_claim_list cli_claim_list_make(const json_t *claims, const json_t *populations,
                                           int64_t now_ms);
-/* Link the PVCs to their Imports, to detect outdated ones. The array must outlive the list. */
-void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports);
+/*
+ * Link the PVCs to their Imports, or to their Clones of DataSources, to detect outdated ones.
+ * `sources` has the objects of this kind, and must outlive the list.
+ */
+void cli_claim_list_add_sources(struct cli_claim_list *s, enum dc_kube_kind kind,
+                                const json_t *sources);
 void cli_claim_list_done(struct cli_claim_list *s);
 
 /*

@@ -19,6 +19,7 @@
 #include "kube/object.h"
 #include "kube/patch.h"
 #include "runtime/storage/snapshot_trust.h"
+#include "shared/volumes/clone_origin.h"
 
 /* --- Waiting --- */
 
@@ -106,6 +107,8 @@ static enum cli_progress check_content(struct cli_population *p, const json_t *c
     if (progress != CLI_DONE || !p->was_bound)
         return progress;
     if (p->pvc.source_kind == DC_KUBE_IMPORT && cli_verify_version(s, claim, p->spec, err) != 0)
+        return CLI_FAILED;
+    if (dc_is_clone_of_data_source(p->spec) && cli_verify_published_version(s, claim, err) != 0)
         return CLI_FAILED;
     cli_notify(s, "PVC %s already exists, and is left unchanged", dc_name(claim));
     return CLI_DONE;

@@ -119,3 +119,17 @@ int cli_verify_version(struct cli_session *s, const json_t *claim, const json_t 
             "warning: cannot check whether the source has changed since the PVC was populated");
     return 0;
 }
+
+int cli_verify_published_version(struct cli_session *s, const json_t *claim, struct dc_err *err)
+{
+    dc_autojson json_t *record = cli_read_content(claim), *clone = NULL;
+
+    if (cli_get(s, DC_KUBE_CLONE, dc_name(claim), &clone, err) != DC_KUBE_DONE)
+        return -1;
+    if (dc_compare_content(record, clone) != DC_CONTENT_OTHER_VERSION)
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "PVC %s is outdated, because %.130s publishes %.130s. " REMEDY,
+                   dc_name(claim), dc_json_str(record, "source"),
+                   dc_json_text_or_empty(clone, "status.version"));
+}

@@ -20,3 +20,6 @@ enum cli_progress cli_verify_content(struct cli_session *s, const json_t *claim,
  */
 int cli_verify_version(struct cli_session *s, const json_t *claim, const json_t *spec,
                        struct dc_err *err);
+/* Fail if the DataSource of the PVC's Clone has published another version since. */
+int cli_verify_published_version(struct cli_session *s, const json_t *claim,
+                                 struct dc_err *err);

@@ -184,15 +184,19 @@ static void write_row(const struct cli_text *how, const struct widths *w,
 static char *describe_outdated_content(const struct cli_claim *c)
 {
     dc_autojson json_t *content = cli_read_content(c->pvc);
-    const enum dc_content_match match = dc_compare_content(content, c->import);
+    const enum dc_content_match match = dc_compare_content(content, c->source);
     const char *source = dc_json_text_or_empty(content, "source");
 
+    if (match == DC_CONTENT_OTHER_VERSION && dc_json_str(c->source, "status.version"))
+        return dc_xasprintf("Outdated: %s publishes %s, and this PVC's version is %s", source,
+                            dc_json_str(c->source, "status.version"),
+                            dc_json_text_or_empty(content, "version"));
     if (match == DC_CONTENT_OTHER_VERSION)
         return dc_xasprintf("Outdated: %s has changed since this PVC was populated", source);
     if (match != DC_CONTENT_OTHER_SPEC)
         return NULL;
-    return dc_xasprintf("Outdated: Import %s has changed since this PVC was populated from %s",
-                        dc_name(c->import), source);
+    return dc_xasprintf("Outdated: %s %s has changed since this PVC was populated from %s",
+                        dc_claim_source_kind(c->pvc), dc_name(c->source), source);
 }
 
 static void write_content(const struct cli_claim *c, struct dc_buf *out)

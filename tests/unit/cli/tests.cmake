@@ -25,3 +25,6 @@ decant_scene_test(cli_recovered_classes decant_cli)
 decant_scene_test(cli_recovered_claims decant_cli)
 decant_scene_test(cli_backup_names decant_cli)
 decant_scene_test(cli_drill decant_cli)
+decant_test(unit cli_publish LINK decant_cli
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
+target_link_options(test_cli_publish PRIVATE -Wl,--wrap=sync)

@@ -4,16 +4,18 @@
  * WorkloadSnapshot, and waits until the new snapshot is stored. With --to, it sets up that
  * schedule first.
  */
-#include "cli/commands.h"
+#include "cli/protect/schedules/backup_now.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "catalogue/catalogue.h"
 #include "chain/manifests_header.h"
+#include "cli/commands.h"
 #include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
 #include "cli/protect/operation.h"
@@ -232,7 +234,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
 /* --- The command --- */
 
 struct request {
-    struct cli_session session;
+    struct cli_session *session;
     const struct cli_settings *settings;
     const char *ns;
     char schedule[DC_SCHEDULED_NAME_SIZE];
@@ -251,7 +253,7 @@ static enum dc_kube_answer read_snapshot(struct request *r, const char *name, js
     const struct dc_kube_request get = {.verb = DC_KUBE_GET,
                                         .ref = {DC_KUBE_WORKLOADSNAPSHOT, r->ns, name, NULL}};
 
-    return cli_send_request(&r->session, &get, ret, err);
+    return cli_send_request(r->session, &get, ret, err);
 }
 
 /* Whether the snapshot of the schedule's latest request is still on its way to the buckets. */
@@ -265,8 +267,8 @@ static int is_request_unfinished(struct request *r, const json_t *schedule, bool
     *ret = false;
     if (!name)
         return 0;
-    if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, name, &snapshot, err) != 0 ||
-        cli_find_schedule_exports(&r->session, r->schedule, &exports, err) != 0)
+    if (cli_get_optional(r->session, DC_KUBE_WORKLOADSNAPSHOT, name, &snapshot, err) != 0 ||
+        cli_find_schedule_exports(r->session, r->schedule, &exports, err) != 0)
         return -1;
     /* The snapshot would ignore what has changed since. */
     if (dc_losses_from_json(dc_json_at(snapshot, "spec.acceptedLosses")) !=
@@ -297,7 +299,7 @@ static int join_request(struct request *r, const json_t *schedule, bool *ret,
     *ret =
         request && dc_json_at(schedule, "status") && strcmp(request, r->previous_request) != 0;
     if (*ret) {
-        cli_notify(&r->session, "joining a requested backup that has not begun yet");
+        cli_notify(r->session, "joining a requested backup that has not begun yet");
         return 0;
     }
     if (r->settings->again)
@@ -308,11 +310,21 @@ static int join_request(struct request *r, const json_t *schedule, bool *ret,
         return 0;
     (void)snprintf(r->snapshot, sizeof r->snapshot, "%s",
                    dc_json_str(schedule, "status.lastRequest.snapshotName"));
-    cli_notify(&r->session,
+    cli_notify(r->session,
                "joining the unfinished backup %s, which may lack the latest changes. For a new "
                "one, add --again",
                r->snapshot);
     return 0;
+}
+
+/*
+ * A pod that requests a snapshot has usually just written its data, and most drivers' snapshots
+ * lack what is still in the page cache. sync() also covers the volumes of its other containers.
+ */
+static void flush_writes_in_pod(void)
+{
+    if (getenv("KUBERNETES_SERVICE_HOST"))
+        sync();
 }
 
 /*
@@ -324,27 +336,28 @@ static int request_backup(struct request *r, struct dc_err *err)
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;
     char now[DC_RFC3339_SIZE];
 
+    flush_writes_in_pod();
     for (int i = 0; i < MAX_TRIES && answer == DC_KUBE_CONFLICT; i++) {
         dc_autojson json_t *schedule = NULL;
         bool has_joined;
 
         dc_err_clear(err);
-        if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->schedule, &schedule,
+        if (cli_get_optional(r->session, DC_KUBE_WORKLOADSNAPSHOT, r->schedule, &schedule,
                              err) != 0)
             return -1;
         if (!schedule)
             return dc_fail(err, DC_NOT_FOUND, 0,
                            "there is no schedule named %s. To list schedules and their "
                            "backups, run: kubectl decant snapshots %s",
-                           r->schedule, r->session.kubectl_options);
+                           r->schedule, r->session->kubectl_options);
         if (!dc_json_str(schedule, "spec.schedule"))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "WorkloadSnapshot %s has no schedule. To list schedules, run: "
                            "kubectl decant snapshots %s",
-                           r->schedule, r->session.kubectl_options);
+                           r->schedule, r->session->kubectl_options);
         if (i == 0 && dc_json_at(schedule, "spec.copy") && !r->settings->stop)
             cli_notify(
-                &r->session, "schedule %s stops its workload for the backup%s", r->schedule,
+                r->session, "schedule %s stops its workload for the backup%s", r->schedule,
                 dc_json_bool(schedule, "spec.copy.rolling") ? ", one replica at a time" : "");
         (void)snprintf(r->previous_request, sizeof r->previous_request, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
@@ -353,7 +366,7 @@ static int request_backup(struct request *r, struct dc_err *err)
         if (has_joined)
             return 0;
         dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
-        answer = cli_set_spec(&r->session, DC_KUBE_WORKLOADSNAPSHOT, schedule, "backupRequest",
+        answer = cli_set_spec(r->session, DC_KUBE_WORKLOADSNAPSHOT, schedule, "backupRequest",
                               json_string(now), err);
     }
     return answer == DC_KUBE_DONE ? 0 : -1;
@@ -402,7 +415,7 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
     const uint64_t stored = (uint64_t)dc_json_int(upload, "status.push.storedBytes");
 
     if (stored >= DC_MIB)
-        cli_describe_transfer(&r->session, stored, estimate_stored_size(upload), state);
+        cli_describe_transfer(r->session, stored, estimate_stored_size(upload), state);
     else
         cli_describe_step(state, is_taken ? "storing the backup"
                                  : step[0]
@@ -433,15 +446,15 @@ static enum cli_progress check_obstacles(struct request *r, const json_t *schedu
     const bool cannot_begin = dc_json_text_is(health, "reason", "Refused") ||
                               (!r->snapshot[0] && dc_json_text_is(health, "reason", "Stalled"));
 
-    if (!cli_should_give_up(&r->session, cannot_begin ? CLI_NEEDS_PERSON
-                                         : failing    ? CLI_RETRIED_ERROR
-                                                      : CLI_NO_OBSTACLE))
+    if (!cli_should_give_up(r->session, cannot_begin ? CLI_NEEDS_PERSON
+                                        : failing    ? CLI_RETRIED_ERROR
+                                                     : CLI_NO_OBSTACLE))
         return CLI_WAITS;
     if (failing) {
         dc_buf_free(text);
         describe_write_error(failing, r->snapshot, text);
     }
-    fputs(r->session.interrupt_message, stderr);
+    fputs(r->session->interrupt_message, stderr);
     return CLI_FAILED;
 }
 
@@ -495,10 +508,10 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
         return -1;
     dc_err_clear(err);
-    if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
+    if (cli_list(r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
-    cli_announce_stop(&r->session, snapshot, &r->notices);
-    cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
+    cli_announce_stop(r->session, snapshot, &r->notices);
+    cli_warn_once(r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, &r->n_exports, text);
     if (*ret == CLI_WAITS) {
         *ret = check_obstacles(r, schedule, exports, text);
@@ -513,7 +526,7 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
         (void)dc_buf_adds(text, ". It is Degraded");
     *ret = follow_workload(snapshot, losses != 0 ? CLI_FAILED : *ret, text);
     if (*ret != CLI_WAITS && losses != 0)
-        cli_report_losses(&r->session, r->snapshot, schedule, losses);
+        cli_report_losses(r->session, r->snapshot, schedule, losses);
     return 0;
 }
 
@@ -532,21 +545,21 @@ static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc
 static void set_interrupt_message(struct request *r)
 {
     cli_set_interrupt_message(
-        &r->session,
+        r->session,
         "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
-        r->session.kubectl_options);
+        r->session->kubectl_options);
 }
 
 static enum cli_progress await_backup(struct request *r, struct dc_err *err)
 {
     set_interrupt_message(r);
     if (!r->settings->no_wait)
-        return cli_wait(&r->session, check_backup, r, 0, err);
+        return cli_wait(r->session, check_backup, r, 0, err);
     (void)cli_print_result(r->settings->output, r->snapshot[0] ? r->snapshot : NULL,
                            "a backup is requested", err);
-    cli_notify(&r->session,
+    cli_notify(r->session,
                "it has not finished yet. To check on it, run: kubectl decant snapshots %s",
-               r->session.kubectl_options);
+               r->session->kubectl_options);
     return CLI_WAITS;
 }
 
@@ -592,11 +605,11 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
             "the same settings, leave out %s. To change them, use kubectl decant schedule",
             option, option);
     }
-    if (cli_session_open(&r->session, o, err) != 0)
+    if (cli_session_open(r->session, o, err) != 0)
         return -1;
     if (!strchr(o->object, '/'))
         return 0;
-    if (cli_resolve_backups(&r->session, o->object, &matches, err) != 0 ||
+    if (cli_resolve_backups(r->session, o->object, &matches, err) != 0 ||
         cli_require_one_match(matches, "schedule", "schedule", err) != 0)
         return -1;
     if (json_array_size(matches) == 0)
@@ -613,32 +626,62 @@ static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_
 static int use_schedule(struct request *r, enum copy_exit *ret_code, struct dc_err *err)
 {
     if (find_schedule(r, ret_code, err) != 0 ||
-        cli_update_schedule(&r->session, r->schedule, r->settings, ret_code, err) != 0)
+        cli_update_schedule(r->session, r->schedule, r->settings, ret_code, err) != 0)
         return -1;
     if (r->settings->accepted_losses.n > 0)
-        cli_notify(&r->session,
-                   "--accept-loss also applies to the later backups of schedule %s",
+        cli_notify(r->session, "--accept-loss also applies to the later backups of schedule %s",
                    r->schedule);
     return 0;
 }
 
 enum copy_exit cli_backup_now(const struct cli_settings *settings)
 {
+    struct cli_session session = {.settings = settings};
     struct request r = {
-        .settings = settings, .session.settings = settings, .n_exports = settings->url != NULL};
+        .session = &session, .settings = settings, .n_exports = settings->url != NULL};
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
 
     (void)snprintf(r.schedule, sizeof r.schedule, "%s", cli_get_schedule_name(settings));
-    const int rc = settings->url ? cli_set_up_schedule(&r.session, settings, &code, &err)
+    const int rc = settings->url ? cli_set_up_schedule(r.session, settings, &code, &err)
                                  : use_schedule(&r, &code, &err);
 
-    r.ns = r.session.ns;
+    r.ns = session.ns;
     if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
-        return cli_finish(&r.session, code, &err);
+        return cli_finish(r.session, code, &err);
     if (await_backup(&r, &err) == CLI_FAILED && err.kind == DC_OK)
         code = COPY_EXIT_WRONG;
-    return cli_finish(&r.session, code, &err);
+    return cli_finish(r.session, code, &err);
+}
+
+/* --- A snapshot for another command --- */
+
+/* Like check_backup(), but prints nothing on success, and reports a failure in `err`. */
+static enum cli_progress check_requested_snapshot(void *arg, struct dc_buf *state,
+                                                  struct dc_err *err)
+{
+    enum cli_progress progress = CLI_WAITS;
+
+    if (read_progress(arg, &progress, state, err) != 0)
+        return CLI_FAILED;
+    if (progress == CLI_FAILED)
+        (void)dc_fail(err, DC_PRECONDITION, 0, "%s", state->data ? state->data : "");
+    return progress;
+}
+
+int cli_take_requested_snapshot(struct cli_session *s, const char *schedule,
+                                char ret_name[DC_SCHEDULED_NAME_SIZE], struct dc_err *err)
+{
+    struct cli_settings settings = *s->settings;
+    struct request r = {.session = s, .settings = &settings, .ns = s->ns};
+
+    settings.again = true; /* A snapshot that has begun may lack the latest writes. */
+    (void)snprintf(r.schedule, sizeof r.schedule, "%s", schedule);
+    if (request_backup(&r, err) != 0 ||
+        cli_wait(s, check_requested_snapshot, &r, 0, err) != CLI_DONE)
+        return -1;
+    memcpy(ret_name, r.snapshot, sizeof r.snapshot);
+    return 0;
 }
 
 /* --- decant status backup/NAME --- */
@@ -652,14 +695,14 @@ static int find_schedule_of_backup(struct request *r, struct dc_err *err)
     const json_t *each, *schedule = NULL;
     size_t i;
 
-    if (cli_list(&r->session, &list, &snapshots, err) != DC_KUBE_DONE)
+    if (cli_list(r->session, &list, &snapshots, err) != DC_KUBE_DONE)
         return -1;
     json_array_foreach (snapshots, i, each)
         if (dc_json_str(each, "spec.schedule") &&
             dc_backup_is_of_schedule(r->snapshot, dc_name(each)))
             schedule = each;
     if (schedule &&
-        cli_find_schedule_exports(&r->session, dc_name(schedule), &exports, err) != 0)
+        cli_find_schedule_exports(r->session, dc_name(schedule), &exports, err) != 0)
         return -1;
     bool exists = dc_json_text_is(schedule, "status.lastRequest.snapshotName", r->snapshot) ||
                   dc_json_find(snapshots, "metadata.name", r->snapshot);
@@ -673,26 +716,27 @@ static int find_schedule_of_backup(struct request *r, struct dc_err *err)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "no schedule in namespace %s stores a backup %s. To list schedules and "
                        "their backups, run: kubectl decant snapshots %s",
-                       r->ns, r->snapshot, r->session.kubectl_options);
+                       r->ns, r->snapshot, r->session->kubectl_options);
     (void)snprintf(r->schedule, sizeof r->schedule, "%s", dc_name(schedule));
     return 0;
 }
 
 enum copy_exit cli_backup_status(const struct cli_settings *settings)
 {
-    struct request r = {.settings = settings};
+    struct cli_session session = {0};
+    struct request r = {.session = &session, .settings = settings};
     struct dc_err err = {0};
 
     (void)snprintf(r.snapshot, sizeof r.snapshot, "%s",
                    cli_strip_backup_prefix(settings->claim));
-    if (cli_session_open(&r.session, settings, &err) != 0)
-        return cli_finish(&r.session, COPY_EXIT_OK, &err);
-    r.ns = r.session.ns;
+    if (cli_session_open(r.session, settings, &err) != 0)
+        return cli_finish(r.session, COPY_EXIT_OK, &err);
+    r.ns = session.ns;
     set_interrupt_message(&r);
     const bool failed =
         find_schedule_of_backup(&r, &err) == 0 &&
-        cli_report_progress(&r.session, check_backup, &r, r.snapshot, &err) == CLI_FAILED;
+        cli_report_progress(r.session, check_backup, &r, r.snapshot, &err) == CLI_FAILED;
 
-    return cli_finish(&r.session, failed && err.kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK,
+    return cli_finish(r.session, failed && err.kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK,
                       &err);
 }

@@ -204,6 +204,18 @@ static json_t *make_snapshot_spec(const struct cli_settings *s, json_t *spec)
     return json_object_update_new(spec, timing) == 0 ? json_pack("{sO}", "spec", spec) : NULL;
 }
 
+int cli_make_schedule(const struct cli_settings *s, const char *ns, json_t **ret,
+                      struct dc_err *err)
+{
+    dc_autojson json_t *spec = NULL;
+
+    if (cli_make_snapshot_spec(s, &spec, err) != 0)
+        return -1;
+    *ret = dc_object_new(DC_KUBE_WORKLOADSNAPSHOT, ns, cli_get_schedule_name(s),
+                         make_snapshot_spec(s, spec));
+    return *ret ? 0 : cli_fail_invalid_text(err, "an argument");
+}
+
 static json_t *make_export_spec(const struct cli_settings *s, const char *name)
 {
     const char *url = cli_strip_bucket_scheme(s->url);
@@ -727,7 +739,7 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
     session->settings = s;
     if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0) {
         c.code = COPY_EXIT_USAGE;
-    } else if (cli_session_open(session, s, err) == 0) {
+    } else if (session->kube || cli_session_open(session, s, err) == 0) {
         cli_set_accepted_losses(s, NULL, spec);
         if (!s->cron && s->dry_run)
             (void)dc_json_put(spec, "backupRequest", json_string("first"));
