@@ -27,7 +27,7 @@ run_tutorial_kubectl()
             run_tutorial_kubectl create -n "$3" rolebinding team-member --clusterrole=edit --serviceaccount="$EDITOR_ACCOUNT"
             until command kubectl auth can-i -q create pvc -n "$3"; do sleep 0.2; done
             ;;
-        'delete namespace '* | 'create '*'rolebinding '* | 'apply -k '*) KUBECONFIG=$ADMIN_KUBECONFIG command kubectl "$@" ;;
+        'delete namespace '* | 'create '*'rolebinding '* | 'apply -k '* | 'apply '*-rbac.yaml) KUBECONFIG=$ADMIN_KUBECONFIG command kubectl "$@" ;;
         *) command kubectl "$@" ;;
     esac
 }
