@@ -22,6 +22,7 @@
 #include "cli/common/text_output.h"
 #include "cli/status/protection_watch.h"
 #include "kube/watch.h"
+#include "runtime/names.h"
 
 /* Changes within this interval are combined into one redraw. */
 #define DRAW_EVERY_MS 150u
@@ -332,20 +333,19 @@ static int fetch_list(struct cli_session *s, const struct cli_scope *place,
     return cli_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
-/* Returns the Imports or Clones that `shown` then borrows, or NULL if it needs none. */
-static json_t *add_sources(struct cli_session *s, const char *ns, enum dc_kube_kind kind,
-                           struct cli_claim_list *shown)
+/* Returns a new array of the Imports or Clones, or NULL if no PVC that is shown needs them. */
+static json_t *fetch_sources(struct cli_session *s, const char *ns, enum dc_kube_kind kind,
+                             const struct cli_claim_list *shown)
 {
     json_t *sources = NULL;
     struct dc_err why = {0};
     bool is_needed = false;
 
     for (const struct cli_claim *c = shown->claims; c < shown->claims + shown->n; c++)
-        is_needed |=
-            dc_json_text_is(c->pvc, "spec.dataSourceRef.kind", dc_kube_resource(kind)->kind);
+        is_needed |= dc_is_our_claim(c->pvc) &&
+                     strcmp(dc_claim_source_kind(c->pvc), dc_kube_resource(kind)->kind) == 0;
     if (is_needed && fetch_list(s, &(struct cli_scope){.ns = ns}, kind, &sources, &why) != 0)
         cli_notify(s, "outdated PVCs are not marked: %s", why.msg);
-    cli_claim_list_add_sources(shown, kind, sources);
     return sources;
 }
 
@@ -361,9 +361,11 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
     shown = cli_claim_list_make(claims, populations, dc_clock_wall_ms());
     if (json_array_size(claims) == 0 && cli_require_namespace(s, place->ns, err) != 0)
         return -1;
-    dc_autojson json_t *imports = add_sources(s, place->ns, DC_KUBE_IMPORT, &shown);
-    dc_autojson json_t *clones = add_sources(s, place->ns, DC_KUBE_CLONE, &shown);
+    dc_autojson json_t *imports = fetch_sources(s, place->ns, DC_KUBE_IMPORT, &shown);
+    dc_autojson json_t *clones = fetch_sources(s, place->ns, DC_KUBE_CLONE, &shown);
 
+    cli_claim_list_add_sources(&shown, DC_KUBE_IMPORT, imports);
+    cli_claim_list_add_sources(&shown, DC_KUBE_CLONE, clones);
     if (place->name && shown.n == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "namespace %s has no PVC %s that references an Import, Clone or Upload",
