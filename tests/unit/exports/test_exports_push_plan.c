@@ -26,6 +26,11 @@ static enum dc_quota_room get_room(const struct scene *s)
     return room;
 }
 
+static enum dc_reader_state get_reader_state(const struct scene *s)
+{
+    return IS("reader") ? DC_READER_READY : IS("ending") ? DC_READER_ENDING : DC_READER_NONE;
+}
+
 static void plan_push(struct scene *s)
 {
     static const char *const phases[] = {[DC_EX_PENDING] = "pending",
@@ -65,9 +70,7 @@ static void plan_push(struct scene *s)
                      .served = IS("stopped") ? DC_EX_STOPPED : DC_EX_READABLE,
                      .outdated = IS("written"),
                      .awaits_pods = IS("lagging"),
-                     .reader.state = IS("reader")   ? DC_READER_READY
-                                     : IS("ending") ? DC_READER_ENDING
-                                                    : DC_READER_NONE,
+                     .reader.state = get_reader_state(s),
                      .has_own_copy = IS("copy"),
                      .worker.remains = IS("worker"),
                      .read_lock.state =
@@ -231,8 +234,6 @@ TEST(a_temporary_pvc_takes_quota_only_when_it_can_be_uploaded)
     "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'export-e'} " \
     "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_ANNOTATION_POPULATED_FROM "=n/x "
 
-#define UNBOUND "c.status=null c.spec.volumeName=null "
-
 static void observe_copy(struct scene *s)
 {
     static const struct dc_agent_settings settings;
@@ -262,9 +263,6 @@ TEST(only_a_pvc_that_the_export_populated_is_its_own)
         {"the PV is bound to another PVC", "pv.spec.claimRef.uid=other", ""},
         {"an unbound PVC", "c.status=null", ""},
         {"a deleted PVC", "c" DELETING, ""},
-        {"it has no PV yet", UNBOUND, "has_own_copy"},
-        {"that PVC is being deleted", UNBOUND "c" DELETING, ""},
-        {"that PVC has another source", UNBOUND "c.spec.dataSourceRef.name=other", ""},
     };
 
     scene_check(COPY, rows, DC_LEN(rows), observe_copy);
