@@ -11,14 +11,15 @@
 #include "base/num.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
+#include "snapshots/live/live_status.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
+#include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 #include "workloads/paused_copy.h"
 
@@ -65,6 +66,7 @@ struct observation {
     const json_t *group; /* The VolumeGroupSnapshot, or NULL. */
     /* status.volumes with the names of the group's members, or NULL until all are known. */
     const json_t *named;
+    bool lacks_member; /* A member of the ready group has not appeared in time. */
     /* These arrays are in the order of status.volumes. */
     const json_t *volume_snapshots[DC_WORKLOAD_VOLUMES]; /* NULL if missing. */
     struct dc_ws_copy copies[DC_WORKLOAD_VOLUMES];
@@ -253,6 +255,7 @@ static void observe_copies(struct dc_view *v, const struct snapshot_state *m,
     bool has_copies = false;
 
     o->copy.phase = dc_ws_get_copy_phase(s->snapshot);
+    o->copy.was_live = dc_snapshot_is_live(s->snapshot);
     o->copy.failure =
         m->is_refusal_final ? "CopyFailed" : dc_json_str(s->snapshot, "status.copy.failure");
     (void)snprintf(o->copy.message, sizeof o->copy.message, "%s",
@@ -305,7 +308,9 @@ static void observe_members(struct dc_view *v, struct observation *s, struct dc_
     s->observed.refusal = "";
     if (dc_ws_group_has_all_members(volumes))
         s->named = volumes;
-    else if (dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS))
+    else
+        s->lacks_member = dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS);
+    if (s->lacks_member)
         s->observed.refusal =
             "the VolumeGroupSnapshot has no readable VolumeSnapshot for one of the PVCs";
 }
@@ -399,7 +404,11 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot,
     o->message = dc_json_text_or_empty(find_condition(snapshot), "message");
     observe_freeze(snapshot, v->wall_ms, m, &o->freeze);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
-        o->freeze.cut_s = get_seconds_until_last_snapshot(ret, since_ms);
+        o->freeze.cut_s = dc_snapshot_is_live(snapshot)
+                              ? o->freeze.frozen_s
+                              : get_seconds_until_last_snapshot(ret, since_ms);
+    if (dc_get_live_phase(snapshot) != DC_LIVE_NONE)
+        o->live = dc_ws_observe_live(v, snapshot);
     dc_ws_summarize_hooks(m->runs, &o->freeze.ran);
     if (o->freeze.ran.pre == DC_WS_HOOK_DENIED)
         observe_denied_hooks(v, snapshot, &o->freeze);
@@ -418,7 +427,9 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
                       const char *message, struct dc_outcome *out)
 {
     const struct dc_ws_context *c = v->context;
-    const bool is_ready = strcmp(reason, "Ready") == 0;
+    /* A live snapshot is never ready, so it finishes when it is stored. */
+    const bool is_ready =
+        strcmp(reason, dc_snapshot_is_live(snapshot) ? "Stored" : "Ready") == 0;
     const char *warning =
         is_ready ? dc_ws_find_storage_warning(dc_json_at(snapshot, "status")) : NULL;
     const unsigned losses =
@@ -431,18 +442,22 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
                        dc_ws_explain_losses(out->status, losses),
                        dc_ws_advise_on_losses(snapshot, losses, advice));
     else if (warning)
-        (void)snprintf(longer, sizeof longer, "%s. %s", message, warning);
+        (void)snprintf(longer, sizeof longer, "%s%s %s", message,
+                       dc_snapshot_is_live(snapshot) ? ";" : ".", warning);
     if (losses || warning)
         message = longer;
-    dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
+    dc_set_condition(out, v, snapshot, "Ready", strcmp(reason, "Ready") == 0, reason, message);
     if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
-        strcmp(reason, "NotReadyYet") == 0 || strcmp(reason, "Stored") == 0)
+        strcmp(reason, "NotReadyYet") == 0 || (strcmp(reason, "Stored") == 0 && !is_ready))
         return;
     if (strcmp(reason, "InProgress") == 0) {
         dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
         return;
     }
-    dc_add_event(out, is_ready && message != longer ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+    dc_add_event(out,
+                 is_ready && !losses && (!warning || dc_snapshot_is_live(snapshot))
+                     ? DC_KUBE_NORMAL
+                     : DC_KUBE_WARNING,
                  losses     ? "SnapshotDegraded"
                  : is_ready ? "SnapshotReady"
                             : reason,
@@ -541,6 +556,8 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms);
 
     dc_ws_report_pending_thaws(runs, status);
+    if (plan->mark == DC_WS_MARK_NOTHING)
+        dc_ws_record_live_action(status, plan->action, v->now);
     if (plan->action == DC_WS_GROUP_NAME && s->named)
         (void)dc_json_put(status, "volumes", json_deep_copy(s->named));
     for (size_t i = 0; i < s->observed.n_volumes; i++)
@@ -562,20 +579,6 @@ static void set_status(const struct dc_view *v, const struct observation *s,
 
 /* --- Requests --- */
 
-/*
- * Deletes a copy, VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
- * evidence, because the UID changes if a backup tool restores the WorkloadSnapshot.
- */
-static void delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
-                                const json_t *part, struct dc_outcome *out)
-{
-    char name[DC_LABEL_SIZE];
-
-    dc_destroy(
-        out, kind, part,
-        dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
-}
-
 static void create_or_delete_copy(struct dc_view *v, const struct observation *s, size_t i,
                                   bool create, struct dc_outcome *out)
 {
@@ -583,7 +586,7 @@ static void create_or_delete_copy(struct dc_view *v, const struct observation *s
     const json_t *claim = s->copies[i].claim;
 
     if (!create && claim && !dc_json_is_deleting(claim))
-        delete_owned_object(s->snapshot, DC_KUBE_PVC, claim, out);
+        dc_ws_delete_owned_object(s->snapshot, DC_KUBE_PVC, claim, out);
     if (!create || claim)
         return;
     if (dc_view_get(v, DC_KUBE_CLONE, s->observed.ns, s->volumes[i].name))
@@ -607,7 +610,7 @@ static void change_volumes(struct dc_view *v, const struct observation *s, bool 
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            delete_owned_object(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
+            dc_ws_delete_owned_object(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
     }
 }
 
@@ -667,11 +670,13 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_build_group_snapshot(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
-        delete_owned_object(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
+        dc_ws_delete_owned_object(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
         break;
     case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:
     case DC_WS_GROUP_NAME:
+    case DC_WS_READ_LIVE:
+    case DC_WS_END_LIVE:
     case DC_WS_FREEZE:
     case DC_WS_THAW:
         break;
@@ -714,6 +719,10 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
         return;
     }
     observe_members(v, &s, out);
+    if (dc_ws_drop_vanished_pvc(v, snapshot, s.lacks_member ? s.group : NULL, out)) {
+        m->order = ORDER_NONE;
+        return;
+    }
     if (dc_json_at(snapshot, "status.copy"))
         observe_copies(v, m, &s, out);
     if (dc_json_is_deleting(snapshot)) /* Garbage collection deletes the VolumeSnapshots. */

@@ -15,6 +15,7 @@
 #include "cli/protect/schedules/schedule.h"
 #include "kube/object.h"
 #include "runtime/storage/data_sources.h"
+#include "schedules/live_backup.h"
 
 /* Snapshots that a new schedule keeps, so that there is a version to roll back to. */
 #define KEPT_SNAPSHOTS 3
@@ -86,12 +87,20 @@ static int ensure_schedule(const struct refresh *r, struct dc_err *err)
     setup.keep = schedule ? 0 : o->stop ? KEPT_COPIES : KEPT_SNAPSHOTS;
     if (o->dry_run)
         return print_manifests(p, &setup, schedule != NULL, err);
-    if (schedule && (!o->stop || dc_json_at(schedule, "spec.copy")))
+    if (schedule && (!o->stop || dc_snapshot_stops_pods(schedule)))
         return 0;
     const int rc = cli_set_up_schedule(s, &setup, &p->code, err);
 
     s->settings = o;
-    return rc;
+    if (o->stop || err->kind != DC_UNSUPPORTED)
+        return rc < 0 ? -1 : 0;
+    /* The advice for backups includes --live, which leaves nothing in the cluster to clone. */
+    dc_err_clear(err);
+    return dc_fail(
+        err, DC_UNSUPPORTED, 0,
+        "the storage of PVC %s has no CSI snapshots. Add --stop to stop its pods and "
+        "publish a copy",
+        p->version.name);
 }
 
 /* --- Waiting for the DataSource --- */

@@ -12,7 +12,6 @@
 #include "base/num.h"
 #include "base/system/required_memory.h"
 #include "base/text/text.h"
-#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/common/backup_names.h"
@@ -22,15 +21,19 @@
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
 #include "cli/protect/schedules/change_schedule.h"
+#include "cli/protect/schedules/kept_settings.h"
+#include "cli/protect/schedules/live_option.h"
 #include "cli/protect/schedules/schedule_options.h"
 #include "cli/protect/snapshots/snapshot_spec.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
+#include "schedules/live_backup.h"
 #include "schedules/snapshot_losses.h"
 
-#define UNSUPPORTED                                                                           \
-    "Backups without CSI snapshots are not supported while the workload runs. Add --stop to " \
-    "stop it for each backup"
+#define UNSUPPORTED                                                                          \
+    "Add --stop to stop the workload for each backup, or --live to read its files while it " \
+    "runs, "                                                                                 \
+    "which is not crash-consistent"
 
 /* Number of snapshots to keep in the cluster when backups are stored in a bucket. */
 #define LOCAL_SNAPSHOTS 3
@@ -46,6 +49,8 @@ struct schedule {
     size_t n;
     uint64_t began_ns;
     json_t *manual;  /* The existing schedule if it ran only on request, or NULL. */
+    json_t *export;  /* The existing VolumeExport of that name, or NULL. */
+    size_t n_kept;   /* How many settings of the existing objects differ from the options. */
     bool has_warned; /* A failure of an earlier run has been printed. */
     enum copy_exit code;
 };
@@ -56,6 +61,10 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
 {
     const struct cli_schedule_traits traits = cli_get_schedule_traits(s);
 
+    if (s->live && !s->url)
+        return dc_fail(err, DC_BAD_INPUT, 0, "a live backup exists only in a bucket. Set --to");
+    if (s->live && cli_check_live_source(s->object, err) != 0)
+        return -1;
     if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
@@ -70,6 +79,8 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
 static int check_claim_storage(struct cli_session *s, const char *what, const json_t *claim,
                                struct dc_err *err)
 {
+    if (s->settings->live)
+        return 0;
     if (s->settings->stop || !cli_claim_lacks_csi(s, claim)) {
         cli_warn_about_storage(s, claim);
         return 0;
@@ -115,7 +126,7 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     const json_t *item;
     size_t i;
 
-    if (cli_get_namespace_argument(s->settings->object))
+    if (cli_get_namespace_argument(s->settings->object) && !s->settings->live)
         warn_about_namespace(s);
     if (!name || cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
         return cli_require_object(s, kind, name, err);
@@ -176,8 +187,10 @@ static int check_cluster(const struct schedule *c, const json_t *spec, struct dc
     struct dc_err found = {0};
 
     if (check_workload(s, &found) == 0)
-        (void)(o->stop ? check_copies(c, spec, &found) : check_snapshot_support(s, &found));
-    const bool needs_stop = o->stop || found.kind == DC_UNSUPPORTED;
+        (void)(o->live   ? cli_check_live_pvcs(s, json_object_get(spec, "source"), &found)
+               : o->stop ? check_copies(c, spec, &found)
+                         : check_snapshot_support(s, &found));
+    const bool needs_stop = o->stop || (!o->live && found.kind == DC_UNSUPPORTED);
 
     (void)cli_collect_failure(s, &found, err);
     for (size_t i = 0; i < DC_LEN(referenced); i++)
@@ -195,7 +208,7 @@ static int check_cluster(const struct schedule *c, const json_t *spec, struct dc
 static json_t *make_snapshot_spec(const struct cli_settings *s, json_t *spec)
 {
     /* Each copy occupies as much space as its volume. */
-    const json_int_t local = s->stop ? 1 : LOCAL_SNAPSHOTS;
+    const json_int_t local = s->stop || s->live ? 1 : LOCAL_SNAPSHOTS;
     const json_int_t keep = s->url || (s->stop && s->keep == 0) ? local : (json_int_t)s->keep;
     json_t *timing = json_pack("{ss ss* so*}", "schedule",
                                s->cron ? s->cron : DC_SCHEDULE_MANUAL, "timeZone", s->time_zone,
@@ -273,7 +286,7 @@ static bool can_change_stop(const struct schedule *c, const json_t *stored)
     const struct cli_settings *o = c->session->settings;
 
     return o->stop && is_manual(stored) &&
-           (!dc_json_at(stored, "spec.copy") || changes_rolling(o, stored));
+           (!dc_snapshot_stops_pods(stored) || changes_rolling(o, stored));
 }
 
 /* The fields of the spec that the options would change. */
@@ -317,6 +330,12 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     /* A single backup also runs while its schedule is suspended. */
     if (c->session->settings->cron && dc_json_bool(stored, "spec.suspend"))
         (void)json_object_set_new(changes, "suspend", json_false());
+    if (c->session->settings->cron && !json_object_get(dc_json_at(m.object, "spec"), "copy") &&
+        dc_snapshot_stops_pods(stored))
+        (void)json_object_set_new(changes, "noStop", json_true());
+    /* Only --live accepts a live backup, so its absence is a difference too. */
+    if (!json_object_get(dc_json_at(m.object, "spec"), "copy") && dc_snapshot_is_live(stored))
+        (void)json_object_set_new(changes, "noLive", json_true());
     return changes;
 }
 
@@ -335,7 +354,7 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
     for (size_t i = 0; json_object_get(changes, "include") && i < o->exclude.n; i++)
         dc_err_append(err, " --exclude %s", o->exclude.item[i]);
     if (json_object_get(changes, "copy"))
-        dc_err_append(err, " --stop");
+        dc_err_append(err, "%s", o->live ? " --live" : " --stop");
     if (dc_json_at(changes, "copy.rolling"))
         dc_err_append(err, " --rolling%s",
                       dc_json_bool(changes, "copy.rolling") ? "" : "=false");
@@ -343,6 +362,10 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
         dc_err_append(err, " --stop-timeout %" PRIu64 "s", o->stop_timeout_s);
     if (json_object_get(changes, "copy") && o->storage_class)
         dc_err_append(err, " --storage-class %s", o->storage_class);
+    if (json_object_get(changes, "noLive"))
+        dc_err_append(err, " --no-live");
+    if (json_object_get(changes, "noStop"))
+        dc_err_append(err, " --no-stop");
     if (json_object_get(changes, "suspend"))
         dc_err_append(err, " --resume");
 }
@@ -350,7 +373,8 @@ static void append_change_options(const struct cli_settings *o, const json_t *ch
 static void suggest_change(const struct schedule *c, const json_t *stored,
                            const json_t *changes, struct dc_err *err)
 {
-    const bool adds_stop = json_object_get(changes, "copy") && !dc_json_at(stored, "spec.copy");
+    const bool adds_stop = json_object_get(changes, "copy") && c->session->settings->stop &&
+                           !dc_snapshot_stops_pods(stored);
     dc_autojson json_t *exports = NULL;
 
     /*
@@ -366,6 +390,7 @@ static void suggest_change(const struct schedule *c, const json_t *stored,
     }
     dc_err_append(err, "To %s, first run: kubectl decant schedule %s",
                   adds_stop ? "stop the workload for every scheduled snapshot"
+                  : json_object_get(changes, "noStop")  ? "end the stops for its snapshots"
                   : json_object_get(changes, "suspend") ? "resume it"
                                                         : "change them",
                   c->name);
@@ -445,36 +470,15 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
                   : json_object_get(changes, "suspend") && json_object_size(changes) == 1
                       ? ", but is suspended"
                       : " with different settings");
-    if (is_unrelated)
+    if (is_unrelated) {
         dc_err_append(err, "Choose another --name");
-    else
-        suggest_change(c, stored, changes, err);
+        return -1;
+    }
+    /* One command makes the changes to both objects. */
+    if (c->export && c->n > 1)
+        (void)json_object_update_new(changes, find_changes(c, c->manifests[1], c->export));
+    suggest_change(c, stored, changes, err);
     return -1;
-}
-
-/* Tells the user about settings of an existing export that a new one would not have. */
-static void report_kept_settings(const struct schedule *c, const json_t *wanted,
-                                 const json_t *export)
-{
-    const struct cli_settings *o = c->session->settings;
-    dc_autobuf struct dc_buf kinds = DC_BUF(200);
-    const json_t *kind;
-    size_t i;
-
-    json_array_foreach (dc_json_at(wanted, "spec.include"), i, kind)
-        if (!dc_json_strings_contain(dc_json_at(export, "spec.include"),
-                                     json_string_value(kind)))
-            (void)dc_buf_addf(&kinds, "%s%s", kinds.len > 0 ? "," : "",
-                              json_string_value(kind));
-    if (kinds.len > 0)
-        cli_notify(c->session,
-                   "warning: these backups lack objects that the pods may need. To add them, "
-                   "run: kubectl decant schedule %s --include %s %s",
-                   c->name, kinds.data, c->session->kubectl_options);
-    if (o->keep == 0 && !(c->manual && o->cron) && dc_json_at(export, "spec.snapshotsToKeep"))
-        cli_notify(c->session,
-                   "the earlier --keep %" PRId64 " still applies, so older backups are deleted",
-                   dc_json_int(export, "spec.snapshotsToKeep"));
 }
 
 /* Applies the options that check_existing() permits. Both objects are as they were found. */
@@ -485,6 +489,7 @@ static int update_existing(struct schedule *c, const json_t *schedule, const jso
     struct cli_settings changes = *o;
 
     changes.include.n = changes.exclude.n = 0;
+    changes.no_stop = changes.live = changes.no_live = false;
     changes.stop = can_change_stop(c, schedule);
     changes.rolling = CLI_ROLLING_UNCHANGED;
     if (changes.stop && changes_rolling(o, schedule))
@@ -557,11 +562,15 @@ static int create_objects(struct schedule *c, struct dc_err *err)
     struct cli_session *s = c->session;
     dc_autojson json_t *schedule = NULL, *export = NULL;
 
+    /* Without --to, the user needs no permission to read it. */
+    (void)cli_get(s, DC_KUBE_VOLUMEEXPORT, c->name, &c->export, &(struct dc_err){0});
+    if (!cli_is_export_of_schedule(c->export, c->name))
+        json_decref(dc_steal(c->export));
     if (check_object(c, 0, &schedule, err) != 0 ||
         (c->n > 1 && check_object(c, 1, &export, err) != 0))
         return -1;
-    if (export)
-        report_kept_settings(c, c->manifests[1].object, export);
+    c->n_kept = cli_report_kept_settings(s, (struct cli_stored_schedule){schedule, c->export},
+                                         c->manifests[1].object);
     if (schedule && update_existing(c, schedule, export, err) != 0)
         return -1;
     cli_set_interrupt_message(
@@ -748,8 +757,9 @@ int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *
     json_decref(c.created[0]);
     json_decref(c.created[1]);
     json_decref(c.manual);
+    json_decref(c.export);
     *ret_code = c.code;
-    return rc;
+    return rc == 0 ? c.n_kept > 0 : -1;
 }
 
 enum copy_exit cli_schedule(const struct cli_settings *s)
@@ -768,11 +778,15 @@ enum copy_exit cli_schedule(const struct cli_settings *s)
                 s->command, s->command);
         return COPY_EXIT_USAGE;
     }
-    if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
+    const int rc = cli_set_up_schedule(&session, s, &code, &err);
+
+    if (rc >= 0 && !s->dry_run) {
         (void)snprintf(result, sizeof result,
                        "Schedule %s is %s. To test it, run: kubectl decant backup %s %s", name,
-                       s->no_wait ? "created, but not checked yet" : "set up", name,
-                       session.kubectl_options);
+                       rc > 0       ? "in place, and keeps its earlier settings"
+                       : s->no_wait ? "created, but not checked yet"
+                                    : "set up",
+                       name, session.kubectl_options);
         (void)cli_print_result(s->output, name, result, &err);
     }
     return cli_finish(&session, code, &err);

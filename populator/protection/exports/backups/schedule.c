@@ -14,6 +14,7 @@
 #include "base/text/buf.h"
 #include "exports/backups/ambiguity.h"
 #include "exports/backups/backup_list.h"
+#include "exports/backups/backup_readers.h"
 #include "exports/backups/bucket_status.h"
 #include "exports/backups/child_waits.h"
 #include "exports/backups/exceptions.h"
@@ -26,14 +27,15 @@
 #include "exports/manifests/related_objects.h"
 #include "exports/reader/volume.h"
 #include "exports/transfer/bucket_calls.h"
+#include "exports/transfer/copy_quota.h"
 #include "exports/transfer/object_lock.h"
 #include "kube/response_status.h"
 #include "runtime/names.h"
 #include "runtime/progress_tracker.h"
+#include "schedules/live_backup.h"
 #include "schedules/push_waits.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
-#include "shared/source_spec/backup_source.h"
 
 /*
  * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned
@@ -108,6 +110,25 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
     return schedule;
 }
 
+static bool can_be_stored(const json_t *snapshot)
+{
+    const enum dc_live_phase phase = dc_get_live_phase(snapshot);
+
+    return phase == DC_LIVE_PREPARING || phase == DC_LIVE_READING ||
+           (dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
+            dc_json_bool(snapshot, "status.readyToUse"));
+}
+
+/* A live snapshot that has ended leaves nothing to store. */
+static bool has_source(struct dc_view *v, const json_t *child)
+{
+    const json_t *snapshot =
+        dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), dc_ex_source_name(child));
+
+    return dc_snapshot_is_live(snapshot) ? dc_get_live_phase(snapshot) != DC_LIVE_NONE
+                                         : snapshot != NULL;
+}
+
 /*
  * Returns the oldest ready snapshot that was requested and that `export` has yet to store, or
  * else the latest ready one, or NULL. `export` may be NULL.
@@ -121,9 +142,7 @@ static const json_t *find_next_snapshot(struct dc_view *v, const json_t *schedul
     for (size_t i = json_array_size(members); i-- > 0;) {
         const json_t *snapshot = json_array_get(members, i);
 
-        if (dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
-            dc_json_bool(snapshot, "status.readyToUse") &&
-            (!next || dc_scheduled_is_awaited(export, snapshot)))
+        if (can_be_stored(snapshot) && (!next || dc_scheduled_is_awaited(export, snapshot)))
             next = snapshot;
     }
     return next;
@@ -157,9 +176,7 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
 
     o->storing =
         child ? dc_ex_source_name(child) : dc_json_text_or_empty(export, "status.storing.name");
-    o->child = dc_ex_classify_child(
-        export, child,
-        child && dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
+    o->child = dc_ex_classify_child(export, child, child && has_source(v, child));
     o->message = dc_json_text_or_empty(ready, "message");
     o->child_waits = dc_get_push_wait(child) != NULL;
     o->began_s = dc_time_s(child, "metadata.creationTimestamp");
@@ -187,6 +204,7 @@ static void observe_backup_list(const json_t *export, const json_t *list, const 
                   : "";
     o->last = dc_json_text_or_empty(last, "name");
     o->missing = missing ? missing : "";
+    o->volume_error = dc_json_str(last, "volumeError");
     o->locked = s->sync.locked;
     o->locked_until_s = s->sync.locked_until_s;
     o->has_backup = last && dc_ex_last_backup(export, list) > 0;
@@ -206,16 +224,6 @@ __attribute__((format(printf, 4, 5))) static void set_problem(struct dc_ex_sched
 }
 
 /*
- * Whether the spec can require changes in the bucket. Otherwise a sync only refreshes the
- * status.
- */
-static bool needs_sync(const json_t *export)
-{
-    return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||
-           dc_json_at(export, "spec.adoptFrom");
-}
-
-/*
  * Call after observe_schedule(). The first three problems here take precedence over the
  * schedule's.
  */
@@ -225,9 +233,12 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
 {
     const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
     const char *living = dc_ex_find_living_owner(v, export), *lost = "";
+    const unsigned last_losses = dc_losses_from_json(dc_json_at(last, "losses"));
+    const char *left_out =
+        last_losses & DC_LOSS_FILES_OMITTED ? dc_json_str(last, "leftOut") : NULL;
     char losses[DC_LOSSES_TEXT];
 
-    (void)dc_losses_format(dc_losses_from_json(dc_json_at(last, "losses")), losses);
+    (void)dc_losses_format(last_losses, losses);
     (void)dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &lost);
     if (s->renewal.problem[0])
         set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
@@ -236,7 +247,7 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
                     "spec.adoptFrom lists the VolumeExport %.64s, which still exists in this "
                     "cluster; delete that one, or remove it from the list",
                     living);
-    else if (s->sync.failure.reason[0] && needs_sync(export))
+    else if (s->sync.failure.reason[0] && dc_ex_needs_sync(export))
         set_problem(o, text, s->sync.failure.reason, "%s", s->sync.failure.text);
     else if (o->problem[0])
         return;
@@ -254,21 +265,17 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
     else if (losses[0] && !o->missing[0])
         set_problem(o, text, "Degraded",
                     "the latest backup, %s, is degraded (%s), and replaces no complete backup. "
-                    "Its WorkloadSnapshot reports the cause" DC_ACCEPT_ADVICE
+                    "%s%.300s" DC_ACCEPT_ADVICE
                     "kubectl decant schedule %s --accept-loss %s -n %s",
-                    o->last, losses, dc_ex_source_name(export), losses, dc_namespace(export));
+                    o->last, losses, left_out ? "Left out of " : "",
+                    left_out ? left_out : "Its WorkloadSnapshot reports the cause",
+                    dc_ex_source_name(export), losses, dc_namespace(export));
 }
 
-/*
- * Returns true, and pauses new backups, while PVCs wait to be restored from this schedule. They
- * must all get the same backup, and it must not be deleted meanwhile.
- */
-static bool observe_recovery(struct dc_view *v, const json_t *export,
-                             char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
+/* Pauses new backups while `claim`, which may be NULL, waits to get its own data back. */
+static void observe_recovery(const json_t *claim, char text[DC_EX_SCHEDULE_TEXT],
+                             struct dc_ex_scheduled *o)
 {
-    const json_t *claim = json_array_get(
-        dc_backup_waiting_claims(v, dc_namespace(export), dc_ex_source_name(export)), 0);
-
     if (claim && o->next[0] && !o->storing[0]) {
         set_problem(
             o, text, "Recovering",
@@ -276,7 +283,6 @@ static bool observe_recovery(struct dc_view *v, const json_t *export,
             dc_name(claim));
         o->next = "";
     }
-    return claim != NULL;
 }
 
 /* --- The status --- */
@@ -600,6 +606,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
                             struct scheduled_export_state *s, struct dc_outcome *out)
 {
     const json_t *child = dc_ex_find_child(v, export);
+    const struct dc_ex_backup_readers readers = dc_ex_find_backup_readers(v, export);
     char problem[DC_EX_SCHEDULE_TEXT] = "", mark[TEXT_SIZE];
     struct dc_ex_schedule_plan plan;
 
@@ -625,14 +632,15 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
                                 .bucket = &s->bucket,
                                 .marker = format_marker_name(export, mark),
                                 .list = list,
-                                .child = child};
+                                .child = child,
+                                .demand = dc_ex_find_quota_demand(v, dc_namespace(export))};
 
     dc_ex_drill_advance(&drill, out);
     dc_ex_renewal_advance(v, export, &s->renewal, list);
     observe_child(v, export, child, &o);
     observe_backup_list(export, list, newest, s, &o);
     observe_bucket(v, export, out->status, s, problem, &o);
-    const bool recovers = observe_recovery(v, export, problem, &o);
+    observe_recovery(readers.recovering, problem, &o);
     const struct dc_ex_syncing sync = {
         .view = v,
         .export = export,
@@ -641,11 +649,12 @@ static void follow_schedule(struct dc_view *v, const json_t *export,
         .marker = mark,
         .zone = dc_json_text_or_empty(out->status, "timeZone"),
         .drill = drill.status,
+        .copied = readers.copied,
         .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
         .is_refused = o.child == DC_EX_CHILD_REFUSED,
         .cannot_store = o.last[0] && (o.failure[0] || lacks_bucket_or_secret(child)),
         .owns_url = s->url != DC_EX_URL_UNKNOWN,
-        .may_delete = dc_ex_may_delete_backups(&o, recovers),
+        .may_delete = dc_ex_may_delete_backups(&o, readers.recovering),
         .is_retention_applied =
             dc_ex_follow_retention(v, export, dc_ex_sync_is_current(export, &s->sync), out)};
     o.awaits_sync =

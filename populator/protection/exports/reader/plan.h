@@ -18,6 +18,7 @@
 #include "exports/controller.h"
 #include "plan/observed_volume.h"
 #include "shared/reader_pod/reader_request.h"
+#include "shared/volumes/quota.h"
 #include "shared/worker_pod/worker_pod.h"
 
 #define DC_EX_TEXT_SIZE 640
@@ -79,7 +80,9 @@ struct dc_ex_observed {
     bool has_own_copy;        /* We created the PVC from a snapshot and may delete it. */
     /* The volume mounts a snapshot whose source volume may be gone, so it must not be read. */
     bool is_broken_view;
-    bool copy_is_late;       /* The temporary PVC has made no progress for hours. */
+    bool copy_is_late; /* The temporary PVC has made no progress for hours. */
+    /* The temporary PVC cannot be populated, but another StorageClass may work. */
+    bool needs_other_class;
     const char *unsupported; /* Why the volume cannot be exported, or "". */
     const char *user;        /* A pod that uses the PVC, or "". */
 
@@ -104,8 +107,11 @@ struct dc_ex_observed {
     bool verifies; /* The upload is complete and is being read back. */
     /* The agent has read the volume, but the watch of pods has not reached that time yet. */
     bool awaits_pods;
+    bool awaits_hooks; /* The files of a live backup may not be read yet. */
     enum dc_ex_confirmation confirmation;
     int64_t stored_s; /* When the upload finished, or 0. */
+    bool is_skipped;  /* The volume could not be read, and the backup goes on without it. */
+    enum dc_quota_room room; /* For the temporary PVC of a WorkloadSnapshot's volume. */
 
     /* The failure of the last attempt. */
     const char *failure, *failure_text; /* `failure` is "" if there was none. */
@@ -145,12 +151,15 @@ enum dc_ex_phase {
 struct dc_ex_plan {
     enum dc_ex_action action; /* Taken after the status has been stored. */
     bool unknown; /* Leave the status unchanged until the action returns more information. */
+    bool is_prepared; /* Only the pre hooks of a live backup are missing. */
     enum dc_ex_phase phase;
     const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_EX_TEXT_SIZE];
     const char *node; /* The node to record in the status. */
     int64_t generation;
     int64_t wake_s; /* When to reconcile again at the latest. */
+    /* Why the volume lets the export's other volumes go first. */
+    enum { DC_EX_NOT_DEFERRED, DC_EX_AWAITS_QUOTA, DC_EX_KEEPS_FAILING } deferral;
 };
 
 /* Initialises a plan with no action and the reason "Starting". */
