@@ -11,13 +11,13 @@
 #include "restores/restores.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/stop_names.h"
+#include "sim/copies_user.h"
 #include "sim/exports_fixture.h"
 #include "sim/stops.h"
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/run_state.h"
 
-#define NS       "app"
 #define COPY     "copy: {consistency: Stop, timeoutSeconds: 1200}"
 #define SET      "source: {kind: StatefulSet, name: db}, " COPY
 #define ALL_PVCS "source: {kind: PersistentVolumeClaim, selector: {}}, " COPY
@@ -118,36 +118,6 @@ static const json_t *get_part(const json_t *snapshot, size_t i)
     return dc_json_str(volume, "copyName")
                ? get_claim(dc_json_str(volume, "copyName"))
                : sim_get(DC_KUBE_SNAPSHOT, NS, dc_json_str(volume, "volumeSnapshotName"));
-}
-
-static const json_t *make_pod(const char *claim)
-{
-    return sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: " NS
-                    ", name: job}, spec: {containers: [{name: c, image: none}], volumes: "
-                    "[{name: v, persistentVolumeClaim: {claimName: %s}}]}}",
-                    claim);
-}
-
-/* The administrator bypasses admission policies, so this acts as another user. */
-static bool is_admitted(struct sim_request request)
-{
-    if (!sim_get(SIM_ROLE, NS, "user"))
-        sim_create("{kind: Role, metadata: {namespace: " NS
-                   ", name: user}, rules: [{apiGroups: ['', apps, protection.decant.dev], "
-                   "resources: [pods, statefulsets, workloadsnapshots, "
-                   "persistentvolumeclaims], verbs: [get, create, patch]}]}\n---\n"
-                   "{kind: RoleBinding, metadata: {namespace: " NS
-                   ", name: user}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, "
-                   "name: user}, subjects: [{kind: User, name: user}]}");
-    request.user = "user";
-    request.ns = NS;
-    return sim_send(&request).status < 300;
-}
-
-static bool may_create(const json_t *object)
-{
-    return is_admitted((struct sim_request){
-        .verb = DC_KUBE_CREATE, .kind = sim_kind(object), .body = object, .dry_run = true});
 }
 
 /* --- Invariants --- */
@@ -604,16 +574,6 @@ static void stop_all_users_of_the_pvcs(void)
     sim_await(dc_json_has_condition(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "both"),
                                     DC_WORKLOAD_READY));
     sim_await(dc_json_int(sim_latest(web), "status.readyReplicas") == 2);
-}
-
-static const json_t *make_reader(const char *claim)
-{
-    json_t *pod = sim_keep(json_deep_copy(make_pod(claim)));
-    const json_t *volume = json_array_get(dc_json_at(pod, "spec.volumes"), 0);
-
-    (void)dc_json_put(json_object_get(volume, "persistentVolumeClaim"), "readOnly",
-                      json_true());
-    return pod;
 }
 
 static void leave_readers_running(void)

@@ -183,7 +183,8 @@ bool dc_wr_check_remaining_volumes(const json_t *status, const json_t *restore,
                                 ? f->workload
                                 : find_ephemeral_owner(f->stateful_sets, name);
 
-        if (set)
+        if (set &&
+            dc_wr_judge_replaced_pvc(name, DC_PVC_BY_WORKLOAD, f).outcome == DC_PVC_EXCLUDED)
             return dc_ws_refuse(r, "Refused",
                                 "PVC %.200s is an ephemeral volume of %.200s, whose pod could "
                                 "not start with a restored PVC. Restore it under another name, "
