@@ -25,6 +25,7 @@
 /* A pax header with a precise mtime, and the ustar header. */
 #define USUAL_HEADER (3 * TAR_ENTRY_BLOCK)
 
+// NOLINTNEXTLINE(misc-redundant-expression): the two limits are independent
 _Static_assert(DC_LIVE_FRAME_MAX <= DC_RECORD_BUFFER, "frames are built in the record buffer");
 
 /* --- Estimating --- */
