@@ -114,6 +114,7 @@ TEST(an_export_waits_with_a_reason_until_it_can_start)
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceInUse", "", 0, false);
     o.volume.unsupported = "it is on tape";
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Unsupported", "", 0, false);
+    o.volume.unsupported = "";
     o.volume.bound = false;
     CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceNotBound", "", 0, false);
     o.volume.exists = false;
