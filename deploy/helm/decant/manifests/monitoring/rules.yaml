@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Alerts, each with what to do; more in deploy/docs/reference/alerts.md. tests/package/alerts.yaml tests
 # them. They do not depend on the names of pods.
+#
+# An alert about a team's object has that team's namespace in the label `namespace`. Without honor_labels, Prometheus
+# renames that label to exported_namespace, so each rule restores it with label_replace() before it aggregates.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -23,34 +26,41 @@ spec:
               (kubectl -n decant-system get pods; kubectl -n decant-system get lease
               decant-controller).
         - alert: DecantClaimsFailed
-          expr: sum(decant_controller_claims{phase="Failed"}) > 0
+          expr: >-
+            max by (namespace) (
+            label_replace(decant_namespace_failed_claims, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantclaimsfailed
-            summary: '{{ $value }} PVCs have failed'
+            summary: '{{ $value }} PVCs in namespace {{ $labels.namespace }} have failed'
             description: >-
-              Somebody has to change them or their sources. kubectl get populations -A shows which;
-              kubectl describe pvc says what to do.
+              Somebody has to change them or their sources. kubectl decant status -n {{ $labels.namespace }}
+              lists them with their errors.
         - alert: DecantClaimsStuck
-          expr: max(max_over_time(decant_controller_stuck_claims[3m])) > 0
+          expr: >-
+            max by (namespace) (
+            label_replace(max_over_time(decant_namespace_stuck_claims[3m]), "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantclaimsstuck
-            summary: '{{ $value }} PVCs keep failing without progress'
+            summary: '{{ $value }} PVCs in namespace {{ $labels.namespace }} keep failing without progress'
             description: >-
-              Run kubectl decant doctor to list them with their errors. See "A PVC is stuck" in
+              kubectl decant status -n {{ $labels.namespace }} lists them with their errors. See "A PVC is stuck" in
               deploy/docs/tasks/troubleshooting.md.
+        # The series exists only while objects are stuck, so alert if it exists more than a third of the time.
         - alert: DecantObjectsStuck
           expr: >-
-            max by (kind) (avg_over_time(decant_controller_objects{state="stuck",kind!="PersistentVolumeClaim"}[3m])) > 0.3
+            count_over_time(max by (namespace, kind) (
+            label_replace(decant_namespace_stuck_objects, "namespace", "$1", "exported_namespace", "(.+)"))[3m:30s]) > 2
           for: 5m
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantobjectsstuck
-            summary: 'Objects of the kind {{ $labels.kind }} keep failing'
-            description: Run kubectl decant doctor to list them with their errors.
+            summary: 'Objects of the kind {{ $labels.kind }} in namespace {{ $labels.namespace }} keep failing'
+            description: >-
+              kubectl describe {{ $labels.kind }} -n {{ $labels.namespace }} shows their errors.
         - alert: DecantAgentsUnreachable
           expr: max(decant_controller_problems{reason="agent_unreachable"}) > 0
           for: 5m
@@ -108,18 +118,22 @@ spec:
             summary: '{{ $value }} certificates are overdue for renewal'
             description: Run kubectl decant doctor to see when they expire.
         - alert: DecantSnapshotsNotStored
-          expr: max(decant_controller_export_schedules{state="failing"}) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_failing, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantsnapshotsnotstored
-            summary: 'Snapshots of {{ $value }} schedules cannot be stored in their bucket'
+            summary: 'The snapshots of {{ $labels.namespace }}/{{ $labels.name }} cannot be stored in their bucket'
             description: >-
-              kubectl get volumeexports -A shows which, and the events on them say why. See "Check it" in
+              kubectl describe volumeexport {{ $labels.name }} -n {{ $labels.namespace }} says why. See "Check it" in
               deploy/docs/tasks/disaster-recovery.md.
         # The controller computes each deadline from the cron expression and the last success, or the creation.
         - alert: DecantBackupOverdue
-          expr: time() - max by (namespace, name) (decant_backup_deadline_timestamp_seconds) > 0
+          expr: >-
+            time() - max by (namespace, name) (
+            label_replace(decant_backup_deadline_timestamp_seconds, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 10m
           labels: {severity: critical}
           annotations:
@@ -129,7 +143,9 @@ spec:
               No complete backup has reached the bucket in time. kubectl describe volumeexport {{ $labels.name }} -n
               {{ $labels.namespace }} says why. See "Check it" in deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantBackupDamaged
-          expr: max by (namespace, name) (decant_backup_damaged) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_damaged, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantbackupdamaged
@@ -139,7 +155,9 @@ spec:
               {{ $labels.name }} -n {{ $labels.namespace }} says where. See "If a backup is damaged" in
               deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantBackupDegraded
-          expr: max by (namespace, name) (decant_backup_degraded) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_degraded, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
@@ -149,7 +167,9 @@ spec:
               It can be restored, but does not count as protection. kubectl describe volumeexport {{ $labels.name }} -n
               {{ $labels.namespace }} shows what it lacks.
         - alert: DecantBackupAmbiguous
-          expr: max by (namespace, name) (decant_backup_ambiguous) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_ambiguous, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
@@ -159,7 +179,9 @@ spec:
               kubectl describe volumeexport {{ $labels.name }} -n {{ $labels.namespace }} shows the cause in
               the Unambiguous condition.
         - alert: DecantBackupLost
-          expr: max by (namespace, name) (decant_backup_lost) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_lost, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantbackuplost
@@ -168,7 +190,9 @@ spec:
               Look for a lifecycle rule or another writer. kubectl describe volumeexport {{ $labels.name }} -n
               {{ $labels.namespace }} names the backups. See "Check it" in deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantBackupUnreadable
-          expr: max by (namespace, name) (decant_backup_unreadable) > 0
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_unreadable, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantbackupunreadable
@@ -178,7 +202,9 @@ spec:
               volumeexport {{ $labels.name }} -n {{ $labels.namespace }} says which. See "Check it" in
               deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantDrillOverdue
-          expr: time() - max by (namespace, name) (decant_backup_drill_deadline_timestamp_seconds) > 0
+          expr: >-
+            time() - max by (namespace, name) (
+            label_replace(decant_backup_drill_deadline_timestamp_seconds, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 10m
           labels: {severity: warning}
           annotations:
@@ -189,8 +215,10 @@ spec:
               {{ $labels.namespace }} says why. See "Drills" in deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantSnapshotOverdue
           expr: >-
-            time() - max by (namespace, name) (decant_snapshot_schedule_deadline_timestamp_seconds) > 0
-            unless max by (namespace, name) (decant_snapshot_schedule_suspended) == 1
+            time() - max by (namespace, name) (
+            label_replace(decant_snapshot_schedule_deadline_timestamp_seconds, "namespace", "$1", "exported_namespace", "(.+)")) > 0
+            unless max by (namespace, name) (
+            label_replace(decant_snapshot_schedule_suspended, "namespace", "$1", "exported_namespace", "(.+)")) == 1
           for: 10m
           labels: {severity: warning}
           annotations:
@@ -200,20 +228,32 @@ spec:
               The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
               {{ $labels.namespace }} says why.
         # The subquery remembers the last value, because the pods stay away while no controller runs.
+        # A controller that has restarted cannot report 0 for a stop that it never saw, so a value is forgotten
+        # once a controller has been scraped for two minutes without the namespace's series.
         - alert: DecantWorkloadStopped
-          expr: time() - (last_over_time(max(decant_workload_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
+          expr: >-
+            time() - (last_over_time(max by (namespace) (
+            label_replace(decant_namespace_restart_deadline_timestamp_seconds, "namespace", "$1", "exported_namespace", "(.+)"))[2d:1m]) > 0) > 0
+            unless last_over_time(timestamp(max by (namespace) (
+            label_replace(decant_namespace_restart_deadline_timestamp_seconds, "namespace", "$1", "exported_namespace", "(.+)")))[2d:1m])
+            < scalar(last_over_time(timestamp(max(decant_workload_restart_deadline_timestamp_seconds))[2d:1m])) - 120
           for: 2m
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
-            summary: 'Decant should have let stopped pods start again {{ $value | humanizeDuration }} ago'
-            description: Check that the controller runs, and find the snapshot or restore whose status.stopped is true.
+            summary: 'Decant should have let stopped pods in namespace {{ $labels.namespace }} start again {{ $value | humanizeDuration }} ago'
+            description: >-
+              Check that the controller runs, and find the snapshot or restore in {{ $labels.namespace }} whose
+              status.stopped is true.
         # The replicas of a move or rolling snapshot start one after another. Each has half an hour.
         - alert: DecantWorkloadNotReady
           expr: >-
-            max by (namespace, kind, name) (decant_workload_not_ready{reason!="PodsStarting"}) or
-            max by (namespace, kind, name) (decant_workload_not_ready) and
-            count_over_time(max by (namespace, kind, name) (decant_workload_not_ready)[30m:1m]) >= 30
+            max by (namespace, kind, name) (
+            label_replace(decant_workload_not_ready{reason!="PodsStarting"}, "namespace", "$1", "exported_namespace", "(.+)"))
+            or max by (namespace, kind, name) (
+            label_replace(decant_workload_not_ready, "namespace", "$1", "exported_namespace", "(.+)"))
+            and count_over_time(max by (namespace, kind, name) (
+            label_replace(decant_workload_not_ready, "namespace", "$1", "exported_namespace", "(.+)"))[30m:1m]) >= 30
           for: 2m
           labels: {severity: critical}
           annotations:
@@ -222,7 +262,8 @@ spec:
             description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantSnapshotFailed
           expr: >-
-            max by (namespace, name) (decant_snapshot_schedule_last_failed) == 1
+            max by (namespace, name) (
+            label_replace(decant_snapshot_schedule_last_failed, "namespace", "$1", "exported_namespace", "(.+)")) == 1
           for: 30m
           labels: {severity: warning}
           annotations:
@@ -230,7 +271,9 @@ spec:
             summary: 'The latest snapshot of {{ $labels.namespace }}/{{ $labels.name }} was refused or has failed'
             description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantScheduleUsesUpgradeException
-          expr: max by (namespace, kind, name, reason) (decant_schedule_upgrade_exception) > 0
+          expr: >-
+            max by (namespace, kind, name, reason) (
+            label_replace(decant_schedule_upgrade_exception, "namespace", "$1", "exported_namespace", "(.+)")) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
@@ -326,8 +369,10 @@ spec:
         # By default, the undo snapshot of a restore expires after a day.
         - alert: DecantKeptVolumesPileUp
           expr: >-
-            max by (namespace) (decant_namespace_kept_volumes) >= 10 or
-            max by (namespace) (decant_namespace_kept_bytes) >= 2 ^ 40
+            max by (namespace) (
+            label_replace(decant_namespace_kept_volumes, "namespace", "$1", "exported_namespace", "(.+)")) >= 10
+            or max by (namespace) (
+            label_replace(decant_namespace_kept_bytes, "namespace", "$1", "exported_namespace", "(.+)")) >= 2 ^ 40
           for: 2d
           labels: {severity: warning}
           annotations:
@@ -336,7 +381,9 @@ spec:
             description: >-
               They use storage that no quota counts. kubectl decant status -n {{ $labels.namespace }} lists them.
         - alert: DecantImageOutdated
-          expr: max by (ns, cron_name) (kubevirt_cdi_dataimportcron_outdated) > 0
+          expr: >-
+            max by (namespace, ns, cron_name) (
+            label_replace(kubevirt_cdi_dataimportcron_outdated, "namespace", "$1", "ns", "(.+)")) > 0
           for: 1h
           labels: {severity: warning}
           annotations:
@@ -349,6 +396,57 @@ spec:
     # only while the named metric is not scraped. Its "for" is at least two minutes, because the scrapes are separate.
     - name: decant-totals
       rules:
+        - alert: DecantClaimsFailed
+          expr: >-
+            sum(decant_controller_claims{phase="Failed"}) > 0
+            unless on () decant_namespace_failed_claims
+          for: 5m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsfailed
+            summary: '{{ $value }} PVCs have failed'
+            description: kubectl decant status -A shows which.
+        - alert: DecantClaimsStuck
+          expr: >-
+            max(max_over_time(decant_controller_stuck_claims[3m])) > 0
+            unless on () max_over_time(decant_namespace_stuck_claims[3m])
+          for: 5m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsstuck
+            summary: '{{ $value }} PVCs keep failing without progress'
+            description: Run kubectl decant doctor to list them with their errors.
+        - alert: DecantObjectsStuck
+          expr: >-
+            max by (kind) (avg_over_time(decant_controller_objects{state="stuck",kind!="PersistentVolumeClaim"}[3m])) > 0.3
+            unless on () max_over_time(decant_namespace_stuck_objects[3m])
+          for: 5m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantobjectsstuck
+            summary: 'Objects of the kind {{ $labels.kind }} keep failing'
+            description: Run kubectl decant doctor to list them with their errors.
+        - alert: DecantSnapshotsNotStored
+          expr: >-
+            max(decant_controller_export_schedules{state="failing"}) > 0
+            unless on () decant_backup_failing
+          for: 30m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotsnotstored
+            summary: 'Snapshots of {{ $value }} schedules cannot be stored in their bucket'
+            description: kubectl decant status -A shows which.
+        # Both alerts outlast their metrics, so this one gives way to the other alert rather than to its metric.
+        - alert: DecantWorkloadStopped
+          expr: >-
+            time() - (last_over_time(max(decant_workload_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
+            unless on () ALERTS{alertname="DecantWorkloadStopped",scope=""}
+          for: 2m
+          labels: {severity: critical, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
+            summary: 'Decant should have let stopped pods start again {{ $value | humanizeDuration }} ago'
+            description: Check that the controller runs, and find the snapshot or restore whose status.stopped is true.
         - alert: DecantBackupOverdue
           expr: >-
             max(decant_controller_affected_objects{problem="backup_overdue"}) > 0

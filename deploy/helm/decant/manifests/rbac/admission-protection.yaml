@@ -25,7 +25,7 @@ spec:
   validations:
     - expression: >-
         !has(params.status) || !has(params.status.sourceUID) || params.status.sourceUID != object.metadata.uid ||
-        params.status.phase != "InProgress" || has(params.status.creationTime) ||
+        params.status.phase != "InProgress" || has(params.status.creationTime) || has(params.status.live) ||
         has(params.status.copy) && (has(params.metadata.deletionTimestamp) ||
         params.status.conditions.exists(c, c.type == "Queued" && c.status == "True") ||
         request.userInfo.username == "system:serviceaccount:decant-system:decant-controller")
@@ -95,7 +95,7 @@ spec:
   policyName: decant-snapshots
   validationActions: [Deny]
 ---
-# spec.copy stops workloads and creates PVCs with Decant's permissions, so whoever sets it must have these too.
+# Unless it is Live, spec.copy stops workloads and creates PVCs with Decant's permissions, so whoever sets it must have these too.
 # decant-controller, which may write the status, repeats the field for each snapshot of a schedule.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -112,7 +112,7 @@ spec:
         resources: [workloadsnapshots]
   matchConditions:
     - name: sets-a-spec-with-copy
-      expression: has(object.spec.copy) && (oldObject == null || object.spec != oldObject.spec)
+      expression: has(object.spec.copy) && object.spec.copy.consistency != "Live" && (oldObject == null || object.spec != oldObject.spec)
     - name: not-the-controller
       expression: >-
         !authorizer.group("protection.decant.dev").resource("workloadsnapshots").subresource("status").namespace(request.namespace).check("patch").allowed()

@@ -13,6 +13,7 @@
 #   records        How the workload in the request ran before the stop, or an empty list for any other workload.
 #   keepsClaims    The workloads have yet to be started.
 #   reservesNames  Only a restore may create the PVCs.
+#   readOnly       The volumes of the pod in the request to which neither it nor the kubelet will write.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -50,6 +51,16 @@ spec:
       expression: params.status.copy.?workloads.orValue([]).filter(w, w.uid == oldObject.metadata.uid)
     - {name: keepsClaims, expression: "true"}
     - {name: reservesNames, expression: "false"}
+    - {name: containerLists, expression: "[object.spec.containers, object.spec.?initContainers.orValue([])]"}
+    # Unless the volume itself is read-only, the kubelet applies fsGroup to it, and creates a missing subPath.
+    - name: readOnly
+      expression: >-
+        object.spec.volumes.filter(v, v.?persistentVolumeClaim.?readOnly.orValue(false) ||
+        !object.spec.?securityContext.?fsGroup.hasValue() &&
+        variables.containerLists.exists(l, l.exists(c, c.?volumeMounts.orValue([]).exists(m, m.name == v.name))) &&
+        variables.containerLists.all(l, l.all(c, !c.?volumeDevices.orValue([]).exists(d, d.name == v.name) &&
+        c.?volumeMounts.orValue([]).all(m, m.name != v.name ||
+        m.?readOnly.orValue(false) && !has(m.subPath) && !has(m.subPathExpr))))).map(v, v.name)
     - name: holder
       expression: >-
         "WorkloadSnapshot " + params.metadata.name + " is copying a PVC"
@@ -58,11 +69,13 @@ spec:
         "Wait for it, or cancel it with: kubectl delete workloadsnapshot " + params.metadata.name + " -n " +
         request.namespace + " --wait=false"
   validations:
-    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading.
+    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading, and
+    # readers where the status allows them.
     - expression: >-
         request.resource.resource != "pods" || !variables.held || variables.isController ||
         !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
-        variables.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.?copyName.orValue("")]))
+        variables.volumes.exists(m, v.persistentVolumeClaim.claimName == m.?copyName.orValue("") ||
+        v.persistentVolumeClaim.claimName == m.claimName && !(has(m.keepsReaders) && v.name in variables.readOnly)))
       messageExpression: variables.holder + " of this pod. " + variables.remedy
       message: Decant is copying or replacing a PVC of this pod
       reason: Forbidden
@@ -174,6 +187,7 @@ spec:
     - name: keepsClaims
       expression: params.status.stopped && (params.status.phase == "InProgress" || !variables.replacing)
     - {name: reservesNames, expression: "true"}
+    - {name: readOnly, expression: "[]"}
     - name: holder
       expression: >-
         "WorkloadRestore " + params.metadata.name + (has(params.spec.move) ? " is moving" : " is restoring") + " the PVC"
@@ -184,11 +198,13 @@ spec:
         "Wait for it, or cancel it with: kubectl delete workloadrestore " + params.metadata.name + " -n " +
         request.namespace + " --wait=false"
   validations:
-    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading.
+    # No new pod may use the PVCs, except the controller's, which the policy decant-readers limits to reading, and
+    # readers where the status allows them.
     - expression: >-
         request.resource.resource != "pods" || !variables.held || variables.isController ||
         !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
-        variables.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.?copyName.orValue("")]))
+        variables.volumes.exists(m, v.persistentVolumeClaim.claimName == m.?copyName.orValue("") ||
+        v.persistentVolumeClaim.claimName == m.claimName && !(has(m.keepsReaders) && v.name in variables.readOnly)))
       messageExpression: variables.holder + " of this pod. " + variables.remedy
       message: Decant is copying or replacing a PVC of this pod
       reason: Forbidden

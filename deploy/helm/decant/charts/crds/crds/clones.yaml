@@ -141,3 +141,44 @@ spec:
                   description: >-
                     The PVC or VolumeSnapshot that a new PVC gets a copy of. Absent while the DataSource has no
                     version, or is not granted to this namespace.
+                catalogue:
+                  type: object
+                  description: >-
+                    The DataSources that this namespace may clone. Set once, and only on the temporary Clone with
+                    which kubectl decant asks for them.
+                  properties:
+                    omitted: {type: integer, description: Number of DataSources that did not fit into the list.}
+                    items:
+                      type: array
+                      description: One entry for each DataSource.
+                      items:
+                        type: object
+                        properties:
+                          namespace: {type: string, description: Namespace of the DataSource.}
+                          name: {type: string, description: Name of the DataSource.}
+                          version: {type: string, description: The PVC or VolumeSnapshot that it publishes.}
+                          size: {type: string, description: Size of that version.}
+                          volumeMode: {type: string, description: Volume mode of that version.}
+                          storageClassName: {type: string, description: StorageClass of that version.}
+                          state: {type: string, description: "Ready, Empty, NotReady, InUse or Invalid."}
+                          message: {type: string, description: Why the DataSource is not ready.}
+                caches:
+                  type: object
+                  description: >-
+                    The caches of this namespace's DataSources. Set once, and only on the temporary Clone with which
+                    kubectl decant asks for them.
+                  properties:
+                    omitted: {type: integer, description: Number of DataSources that did not fit into the list.}
+                    items:
+                      type: array
+                      description: One entry for each DataSource that has a cache.
+                      items:
+                        type: object
+                        properties:
+                          name: {type: string, description: Name of the DataSource.}
+                          state: {type: string, description: "As in an Import's status.cache."}
+                          message: {type: string, description: Human-readable description of the state.}
+                          volumes: {type: integer, description: Number of populated cached volumes.}
+                          spares: {type: integer, description: Number of populated volumes that are ready for new PVCs.}
+                          bytes: {type: integer, format: int64, description: Storage that counts towards the cache limits.}
+                          lastUsed: {type: string, format: date-time, description: When a volume was last created from the cache.}

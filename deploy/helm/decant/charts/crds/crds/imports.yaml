@@ -822,7 +822,18 @@ spec:
                         properties:
                           claimName: {type: string, maxLength: 253, description: Name of the PVC.}
                           claim: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Labels, annotations and spec of the PVC."}
+                    unboundVolumes:
+                      type: array
+                      maxItems: 256
+                      description: The PVCs that had no volume when the backup was taken.
+                      items:
+                        type: object
+                        required: [claimName, claim]
+                        properties:
+                          claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                          claim: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Labels, annotations and spec of the PVC."}
                     missingVolumes: {type: string, description: The PVCs that a partial backup lacks.}
+                    liveFiles: {type: boolean, description: True if the files were read while they were in use.}
                     rolling: {type: boolean, description: True if the volumes were captured one replica at a time.}
                     workload: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Manifest of the workload.}
                     revisions:

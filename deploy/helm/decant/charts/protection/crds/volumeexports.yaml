@@ -444,7 +444,9 @@ spec:
                       type: array
                       maxItems: 1024
                       items: {type: string, maxLength: 253}
-                      description: PVCs that the WorkloadSnapshot has left out. If there are any, the backup is partial.
+                      description: >-
+                        PVCs that could not be read, or that the WorkloadSnapshot has left out. If there are any, the
+                        backup is partial.
                     losses: &losses
                       type: array
                       maxItems: 16
@@ -483,6 +485,10 @@ spec:
                             type: string
                             format: date-time
                             description: When the volume was completely stored and verified.
+                          error:
+                            type: string
+                            maxLength: 640
+                            description: Why the volume could not be read. If this is set, the backup does not contain the volume.
                 lastBackupTime:
                   type: string
                   format: date-time
@@ -575,7 +581,7 @@ spec:
                   maxItems: 100
                   items: {type: string, maxLength: 253}
                   description: >-
-                    Scheduled backups that were abandoned. If snapshotsToKeep is set, their partial data is deleted.
+                    Scheduled backups that were abandoned, and whose data has not been deleted yet.
                 lost:
                   type: array
                   maxItems: 100
@@ -662,6 +668,8 @@ spec:
                           Set if the backup cannot be read. KeyMissing: its key is not in the Secret. Archived: its
                           objects must first be restored from archive storage. Refused: the store denies access to
                           them. Newer: a later version of Decant wrote it, so it and all earlier backups are kept.
+                      liveFiles: {type: boolean, description: True if the files were read while they were in use.}
+                      volumeError: {type: string, maxLength: 640, description: Why the first PVC in missingVolumes could not be read.}
                       lastVerified:
                         type: boolean
                         description: True if the backup is kept only until a drill has restored a later one.
@@ -790,6 +798,8 @@ spec:
                       volume: {type: string, maxLength: 253, description: Name of the volume.}
                       copyName: {type: string, maxLength: 253, description: The PVC into which the WorkloadSnapshot has copied the volume.}
                       copyUID: {type: string, maxLength: 64, description: UID of that PVC.}
+                      liveUID: {type: string, maxLength: 64, description: UID of the PVC that a live backup reads.}
+                      prepared: {type: boolean, description: True while a live backup waits only for its pre-hooks.}
                       id: {type: string, maxLength: 128, description: ID of the export on the agent.}
                       node: {type: string, maxLength: 253, description: Node that serves the volume.}
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}

@@ -149,6 +149,11 @@ spec:
                   x-kubernetes-list-type: set
                   items: {type: string, minLength: 1, maxLength: 253}
                   description: "The PVCs to restore or move. With this field, a snapshot of PVCs can target the workload that uses them, which is then only stopped and started. If the target is a PVC with a new name, list the PVC to copy. Default: all PVCs of the snapshot or backup, or of the target of a move."
+                skipExcluded:
+                  type: boolean
+                  description: >-
+                    Leave excluded, ephemeral and shared PVCs unchanged although claimNames lists them. `kubectl decant
+                    restore` sets this when it lists all PVCs of a snapshot.
                 replaceClaimUIDs:
                   type: array
                   maxItems: 2000
@@ -252,6 +257,7 @@ spec:
                   description: >-
                     The PVCs that a move leaves alone because an earlier one has moved them to the same destination.
                     The undo snapshot of that move keeps their old volumes.
+                sourceLiveFiles: {type: boolean, description: True if the files of the snapshot or backup were read while they were in use.}
                 sourceRolling: {type: boolean, description: True if the snapshot or backup captured the restored volumes one replica at a time.}
                 sourceLosses:
                   type: array
@@ -349,6 +355,29 @@ spec:
                         description: Metadata and spec of the new PVC, and the field managers of the PVC that it replaces.
                 warning: {type: string, maxLength: 512, description: "Describes state that the copy of a VM does not receive, or what the restore reverts of a move."}
                 refusesLosses: {type: boolean, description: "The move fails if a loss is not in spec.acceptedLosses. Not set if 0.6.0 or earlier has begun it."}
+                unchanged:
+                  type: array
+                  maxItems: 2048
+                  description: >-
+                    PVCs that are left alone on purpose, because they are excluded, ephemeral, or bound to a static PV that
+                    others may share. To replace one, list it in spec.claimNames.
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, maxLength: 253, description: Name of the PVC.}
+                      reason: {type: string, maxLength: 64, description: "ExcludedByLabel, EphemeralVolume, SharedVolume or TemporaryClaim."}
+                      message: {type: string, maxLength: 1024, description: The reason in words.}
+                withoutData:
+                  type: array
+                  maxItems: 256
+                  description: PVCs that had no volume in the snapshot or backup, and had none when the restore began.
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, maxLength: 253, description: Name of the PVC.}
+                      claim: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Labels, annotations and spec, if the restore creates the PVC."}
                 claimsNotRestored:
                   type: array
                   maxItems: 256

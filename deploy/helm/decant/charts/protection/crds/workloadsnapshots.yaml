@@ -52,6 +52,10 @@ spec:
                   message: schedule cannot be added or removed; create another WorkloadSnapshot
                 - rule: has(self.schedule) || has(self.copy) == has(oldSelf.copy)
                   message: copy can be added or removed only on a schedule; create another WorkloadSnapshot
+                - rule: has(self.schedule) || !has(self.copy) || !has(oldSelf.copy) || self.copy.consistency == oldSelf.copy.consistency
+                  message: copy.consistency can be changed only on a schedule; create another WorkloadSnapshot
+                - rule: "!has(self.copy) || self.copy.consistency != 'Live' || self.source.kind != 'VirtualMachine'"
+                  message: a live backup cannot read the disks of a VM; use copy.consistency Stop
                 - rule: "has(self.undo) ? has(oldSelf.undo) && self.undo == oldSelf.undo : !has(oldSelf.undo)"
                   message: undo cannot be changed
                 - rule: has(self.schedule) || !has(self.snapshotsToKeep)
@@ -143,11 +147,19 @@ spec:
                 copy:
                   type: object
                   description: >-
-                    Stop the workload while its volumes are captured, and copy each volume that has no exact CSI
-                    snapshots into a new PVC. Only the pods that use the PVCs are stopped.
+                    How to capture volumes that have no exact CSI snapshots. With Stop, Decant stops the workload and
+                    copies each such volume into a new PVC. Only the pods that use the PVCs are stopped.
                   required: [consistency]
+                  x-kubernetes-validations:
+                    - rule: self.consistency != 'Live' || !(has(self.storageClassName) || has(self.rolling) || has(self.keep))
+                      message: storageClassName, rolling and keep apply only to consistency Stop; remove them
                   properties:
-                    consistency: {type: string, enum: [Stop], description: Stop captures the volumes as the stopped pods left them.}
+                    consistency:
+                      type: string
+                      enum: [Stop, Live]
+                      description: >-
+                        Stop captures the volumes as the stopped pods left them. Live stops and copies nothing: the
+                        VolumeExports read the files while the pods run, so the backup is not crash-consistent.
                     storageClassName:
                       type: string
                       minLength: 1
@@ -159,7 +171,7 @@ spec:
                       minimum: 1
                       maximum: 86400
                       default: 1800
-                      description: Maximum downtime of each pod. When it elapses, the workload is started and the snapshot fails.
+                      description: With Stop, the maximum downtime of each pod. When it elapses, the workload is started and the snapshot fails.
                     rolling:
                       type: boolean
                       description: >-
@@ -324,6 +336,8 @@ spec:
                     timeZone: {type: string, description: The time zone.}
                     suspend: {type: boolean, description: Whether the schedule was suspended.}
                 skippedUntil: {type: string, format: date-time, description: Runs up to this time were skipped because the schedule was edited.}
+                emptyUntil: {type: string, format: date-time, description: Runs up to this time were skipped because the namespace had no data to back up.}
+                hadVolumes: {type: boolean, description: "The schedule of a whole namespace has captured a PVC, so it fails if none is left."}
                 checkingSource: {type: boolean, description: The new schedule has yet to check that its source can be snapshotted.}
                 startingSnapshot: {type: string, maxLength: 253, description: The snapshot that the schedule is currently creating.}
                 adoptedUntil:
@@ -342,9 +356,18 @@ spec:
                     request: {type: string, maxLength: 253, description: The backupRequest for which the snapshot was taken.}
                 stopped: {type: boolean, description: The snapshot has stopped workloads and has yet to start them.}
                 startWarning: {type: string, maxLength: 1024, description: Why the stopped pods may fail to start again.}
+                live:
+                  type: object
+                  description: Progress of a live snapshot.
+                  required: [phase]
+                  properties:
+                    phase:
+                      type: string
+                      enum: [Preparing, Reading, Read]
+                      description: The pre-hooks run at the end of Preparing, and the post-hooks before Read.
                 copy:
                   type: object
-                  description: Progress of a snapshot with spec.copy.
+                  description: Progress of a snapshot with spec.copy. A live one has only the phase Stored.
                   required: [phase]
                   properties:
                     phase:
@@ -443,7 +466,7 @@ spec:
                           configured. GuestAgent, NoGuestAgent, Paused: the state of the VM. Stopped: the workload was stopped.
                           Rolling: its replicas were stopped one at a time, so the volumes are from different times.
                           MetadataNotPreserved, UntestedStorage: a restore loses file metadata, or may lose it.
-                          LiveFiles: the driver copied files that were in use. NotRestorable: the storage cannot
+                          LiveFiles: files were read while they were in use. NotRestorable: the storage cannot
                           restore its snapshots.
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
@@ -484,8 +507,10 @@ spec:
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
                       group: {type: integer, format: int64, minimum: 0, description: "PVCs whose pods stop together have the same number. Default: 0."}
+                      keepsReaders: {type: string, enum: [Always, IfUnwritten], description: "Pods that mount the PVC read-only are not stopped. With IfUnwritten, that holds only because no pod writes to it."}
                       podRevision: {type: string, maxLength: 253, description: The revision at which the PVC's pod has to come back.}
-                      claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
+                      claimUID: {type: string, maxLength: 64, description: "UID of the PVC that is copied, read live or replaced."}
+                      seLinuxLevel: {type: string, description: "In a live snapshot, the SELinux level of the pods that use the PVC."}
                       emptied: {type: boolean, description: The volume has no files although an earlier copy had some.}
                       keptRoute: {type: string, maxLength: 1024, description: "Why no reader pod could run, if the PVC was read under an exception in the schedule's upgradeExceptions."}
                       contentSum: {type: string, maxLength: 128, description: Checksum of the copy. A restore verifies it.}
@@ -504,7 +529,10 @@ spec:
                 excludedVolumes:
                   type: array
                   maxItems: 1024
-                  description: Volumes that are not in this snapshot.
+                  description: >-
+                    Volumes that are not in this snapshot. Only a missing PVC makes it partial. A PVC with the reason
+                    ClaimNeverBound or ClaimNeverCreated has no data, and one with ExcludedByLabel, EphemeralVolume or
+                    ClaimDeleted is excluded.
                   items:
                     type: object
                     required: [name, reason, message]
@@ -512,6 +540,10 @@ spec:
                       name: {type: string, maxLength: 253, description: Name of the PVC or of the volume in the pods.}
                       reason: {type: string, maxLength: 64, description: Why the volume was excluded.}
                       message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
+                      claim:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: Labels, annotations and spec of a PVC that was never bound.
                 preHooks:
                   type: array
                   maxItems: 2000

@@ -40,6 +40,10 @@ rules:
   - apiGroups: [cdi.kubevirt.io]
     resources: [datasources]
     verbs: [get, list, watch]
+  # kubectl decant publish checks a VolumeSnapshot first, also for a rollback. The built-in roles do not allow that.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [get]
 ---
 # To share a DataSource with other namespaces, its publisher also needs decant-grant; see deploy/rbac/users.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
