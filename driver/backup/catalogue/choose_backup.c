@@ -77,7 +77,9 @@ static int fail_if_backup_was_deleted(void *schedule, const struct dc_object *v,
                    name);
 }
 
-/* Several prefixes may have schedules with the same name, and only the user knows which fits. */
+/*
+ * Several prefixes may have schedules with the same name, and only the user knows which fits.
+ */
 static int fail_if_backups_are_nested(const struct dc_catalogue *c, const char *schedule,
                                       struct dc_err *err)
 {

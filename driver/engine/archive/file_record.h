@@ -52,7 +52,9 @@ int dc_file_record_read(struct dc_file_record *r, char *buffer, struct dc_err *e
 /* Returns what an attribute adds to its checksum. ACLs have the name of their attribute. */
 uint64_t dc_file_record_hash_attribute(const char *name, const void *value, size_t len);
 
-/* Computes entry.content from data that need not be aligned to blocks. Initialise it to zero. */
+/*
+ * Computes entry.content from data that need not be aligned to blocks. Initialise it to zero.
+ */
 struct dc_record_checksum {
     uint64_t sum;
     /* The block at `block_at`, of which the data has covered only a part so far. */

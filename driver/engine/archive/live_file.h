@@ -39,5 +39,7 @@ int live_file_read(struct live_file *f, uint64_t off, char *to, size_t len, stru
 /* Succeeds if the record and the entry that was read describe one version of the file. */
 int live_file_check(struct live_file *f, struct dc_err *err);
 
-/* Makes a network file system ask its server about the file, rather than its attribute cache. */
+/*
+ * Makes a network file system ask its server about the file, rather than its attribute cache.
+ */
 int live_file_revalidate(int dir, const char *name, struct dc_err *err);

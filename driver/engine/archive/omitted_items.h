@@ -23,7 +23,10 @@ enum dc_left_kind {
 struct dc_left_out {
     struct dc_left_names {
         uint64_t count, named;
-        /* Sized so that three kinds fit into DC_LEFT_OUT_SIZE. A fourth, which is no loss, may be cut short. */
+        /*
+         * Sized so that three kinds fit into DC_LEFT_OUT_SIZE. A fourth, which is no loss, may
+         * be cut short.
+         */
         char text[280];
     } of[DC_LEFT_KINDS];
 };

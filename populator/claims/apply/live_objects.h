@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply/live_objects.h - confirms that the watch caches are current for a few objects. */
+/*
+ * claims/apply/live_objects.h - confirms that the watch caches are current for a few objects.
+ */
 #pragma once
 #include "claims/apply/apply.h"
 #include "claims/apply/rebind_check.h"

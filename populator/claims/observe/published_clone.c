@@ -49,7 +49,7 @@ static json_t *describe_version(struct dc_view *view, const json_t *spec,
         return describe_problem(json_sprintf(
             "it references an object in another namespace. Its owner must publish one in %s",
             dc_namespace(datasource)));
-    if (strcmp(plan.reason, "NoSource") != 0)
+    if (strcmp(plan.reason, DC_DS_NO_SOURCE) != 0)
         return describe_problem(json_string(plan.message));
     /* With DC_FROM_BACKUP, a blank Filesystem volume gets no disk.img. */
     if (dc_json_text_is(spec, "ifNone", "Empty"))

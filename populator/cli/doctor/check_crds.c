@@ -230,8 +230,8 @@ void cli_check_optional_controllers(const struct cli_observation *s, struct cli_
 /* --- The gateway's webhook and APIService --- */
 
 /*
- * These delete only the object that was found to be Decant's. Deleting all of deploy/cdi/virtctl
- * would also remove a real CDI's APIService, which has the same name.
+ * These delete only the object that was found to be Decant's. Deleting all of
+ * deploy/cdi/virtctl would also remove a real CDI's APIService, which has the same name.
  */
 #define REMOVE_WEBHOOKS "kubectl delete mutatingwebhookconfiguration " DC_UPLOAD_WEBHOOK
 #define REMOVE_API                                                \

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/populate/clone.c - decant clone: copy a PVC, VolumeSnapshot or DataSource to a new PVC. */
+/*
+ * cli/populate/clone.c - decant clone: copy a PVC, VolumeSnapshot or DataSource to a new PVC.
+ */
 #include <string.h>
 
 #include "base/num.h"

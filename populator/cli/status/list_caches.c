@@ -12,8 +12,8 @@
 #include "runtime/storage/cache_annotations.h"
 
 /*
- * Summarise the cache of an Import or DataSource, whose name gets the JSON key `key`. `spec` and
- * `cache` are like an Import's spec.cache and status.cache. Returns a new reference.
+ * Summarise the cache of an Import or DataSource, whose name gets the JSON key `key`. `spec`
+ * and `cache` are like an Import's spec.cache and status.cache. Returns a new reference.
  */
 static json_t *make_item(const char *key, const json_t *owner, const json_t *spec,
                          const json_t *cache)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * restores/empty_claims.h - the PVCs that had no data when they were captured, and still have
- * none. They are listed in status.withoutData. A restore creates those that are missing, because
- * a pod cannot start without its PVC, and never replaces one.
+ * none. They are listed in status.withoutData. A restore creates those that are missing,
+ * because a pod cannot start without its PVC, and never replaces one.
  */
 #pragma once
 #include "restores/sources.h"

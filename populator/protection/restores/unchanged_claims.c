@@ -30,7 +30,9 @@ static size_t measure_revision(const char *text)
     return len >= REVISION_LENGTH && text[len] == '-' ? len + 1 : 0;
 }
 
-/* Whether `pod` is `len` characters of `stem`, a dash, perhaps a revision, and a random part. */
+/*
+ * Whether `pod` is `len` characters of `stem`, a dash, perhaps a revision, and a random part.
+ */
 static bool is_generated_from(const char *pod, const char *stem, size_t len)
 {
     if (strncmp(pod, stem, len) != 0 || pod[len] != '-')

@@ -22,9 +22,10 @@ enum dc_pvc_outcome {
 #define DC_PVC_NEVER_BOUND   "ClaimNeverBound"
 #define DC_PVC_NEVER_CREATED "ClaimNeverCreated"
 /* Reasons for DC_PVC_EXCLUDED. */
-#define DC_PVC_LABELLED    "ExcludedByLabel"
-#define DC_PVC_EPHEMERAL   "EphemeralVolume"
-#define DC_PVC_TEMPORARY   "TemporaryClaim" /* One of Decant's own PVCs, which is never listed. */
+#define DC_PVC_LABELLED  "ExcludedByLabel"
+#define DC_PVC_EPHEMERAL "EphemeralVolume"
+/* One of Decant's own PVCs, which is never listed. */
+#define DC_PVC_TEMPORARY   "TemporaryClaim"
 #define DC_PVC_DELETED     "ClaimDeleted"
 #define DC_PVC_SHARED      "SharedVolume"
 #define DC_PVC_NOT_A_CLAIM "NotAClaim"

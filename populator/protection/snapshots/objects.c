@@ -42,7 +42,10 @@ json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume
     return dc_assemble_object(DC_KUBE_SNAPSHOT, metadata, spec);
 }
 
-/* The name label is the evidence, because the UID changes if a backup tool restores the snapshot. */
+/*
+ * The name label is the evidence, because the UID changes if a backup tool restores the
+ * snapshot.
+ */
 void dc_ws_delete_owned_object(const json_t *snapshot, enum dc_kube_kind kind,
                                const json_t *part, struct dc_outcome *out)
 {

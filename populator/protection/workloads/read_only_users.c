@@ -39,7 +39,9 @@ static bool is_directory(const json_t *pv)
            dc_annotation_equals(pv, DC_ANNOTATION_PROVISIONED_BY, "rancher.io/local-path");
 }
 
-/* Where duplicate PVs are harmful, the copy may need the read lock, which waits for all pods. */
+/*
+ * Where duplicate PVs are harmful, the copy may need the read lock, which waits for all pods.
+ */
 static bool can_copy_in_use(const json_t *volume, const json_t *pv,
                             const struct dc_storage_traits *traits)
 {
@@ -125,7 +127,9 @@ bool dc_stop_is_blocked_by(const json_t *volume, const json_t *pod)
            !dc_stop_tolerates_pod(volume, pod);
 }
 
-/* Returns as much of a listed pod as only_reads() needs. Ephemeral volumes need a pod's name. */
+/*
+ * Returns as much of a listed pod as only_reads() needs. Ephemeral volumes need a pod's name.
+ */
 static json_t *describe_pod(const json_t *template)
 {
     dc_autojson json_t *pod =

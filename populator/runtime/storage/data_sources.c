@@ -183,7 +183,7 @@ static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p
     const struct dc_ds_ref *named = &o->referenced;
 
     if (named->kind != DC_DS_DATASOURCE)
-        dc_set_reason(p, "NoSource",
+        dc_set_reason(p, DC_DS_NO_SOURCE,
                       "spec.source is empty; expected pvc, snapshot or dataSource");
     else if (strcmp(named->ns, o->self.ns) != 0)
         dc_set_reason(p, "CrossNamespaceReference",
@@ -201,7 +201,7 @@ static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p
                       "references a PVC or snapshot",
                       named->name, o->next.name);
     else
-        dc_set_reason(p, "NoSource", "spec.source of DataSource %s is empty", named->name);
+        dc_set_reason(p, DC_DS_NO_SOURCE, "spec.source of DataSource %s is empty", named->name);
 }
 
 static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)

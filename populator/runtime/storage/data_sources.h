@@ -46,6 +46,9 @@ struct dc_ds_observed {
 /* Fits a sentence with two namespaces and two names of 253 characters. */
 #define DC_DS_TEXT_SIZE 768
 
+/* The reason of a DataSource that references nothing, directly or through another one. */
+#define DC_DS_NO_SOURCE "NoSource"
+
 struct dc_ds_plan {
     bool ready;
     const char *reason; /* A static string, or the DataVolume's borrowed phase. */

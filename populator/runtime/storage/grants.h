@@ -5,8 +5,8 @@
 #include "kube/resource.h"
 
 /*
- * Whether the ReferenceGrant lets PVCs or Clones in namespace `from` use the PVC, VolumeSnapshot
- * or DataSource `name`.
+ * Whether the ReferenceGrant lets PVCs or Clones in namespace `from` use the PVC,
+ * VolumeSnapshot or DataSource `name`.
  */
 bool dc_grant_allows_clone(const json_t *grant, const char *from, enum dc_kube_kind kind,
                            const char *name);

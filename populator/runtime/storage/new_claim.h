@@ -36,5 +36,7 @@ void dc_create_scratch_claim(struct dc_view *view, const json_t *user, json_t *c
  * temporary PVCs.
  */
 int dc_check_copied_key(const char *key, struct dc_err *err);
-/* Whether this key of a PVC's "labels" or "annotations" is copied because the class reads it. */
+/*
+ * Whether this key of a PVC's "labels" or "annotations" is copied because the class reads it.
+ */
 bool dc_is_key_copied_for_class(const json_t *class, const char *where, const char *key);

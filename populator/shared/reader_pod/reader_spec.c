@@ -185,7 +185,9 @@ static bool is_multi_node(const json_t *claim)
     return false;
 }
 
-/* Returns a scheduled user of the PVC that is not terminating, preferably on `node`, or NULL. */
+/*
+ * Returns a scheduled user of the PVC that is not terminating, preferably on `node`, or NULL.
+ */
 static const json_t *find_staying_user(struct dc_view *view, const json_t *claim,
                                        const char *node)
 {

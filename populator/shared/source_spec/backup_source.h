@@ -24,7 +24,9 @@ struct dc_view;
  * are being deleted. The view owns the array.
  */
 const json_t *dc_backup_list_claims(struct dc_view *v, const char *ns, const char *schedule);
-/* Whether one of those PVCs is a copy, which means that it restores a volume of another name. */
+/*
+ * Whether one of those PVCs is a copy, which means that it restores a volume of another name.
+ */
 bool dc_backup_is_copy(struct dc_view *v, const json_t *claim);
 /*
  * Returns the lineage of one of those PVCs. Its `from` is the chosen backup, and is "" until

@@ -238,7 +238,9 @@ bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
     return hash_json(json_pack("[so]", dc_uid(class), shape), ret);
 }
 
-/* Larger PVCs get no spares, so that one team cannot fill the publisher's share of the cache. */
+/*
+ * Larger PVCs get no spares, so that one team cannot fill the publisher's share of the cache.
+ */
 #define SPARE_SIZE_FACTOR 4u
 
 struct version_size {

@@ -75,7 +75,8 @@ TEST(a_volume_is_deleted_when_a_later_version_is_cached)
 
 TEST(two_versions_of_a_data_source_are_kept_until_one_is_unwanted)
 {
-    struct dc_cache_item items[] = {make_filled("a", "s", "v1", 1), make_filled("a", "s", "v2", 2)};
+    struct dc_cache_item items[] = {make_filled("a", "s", "v1", 1),
+                                    make_filled("a", "s", "v2", 2)};
 
     items[0].is_published = items[1].is_published = true;
     assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_IDLE);

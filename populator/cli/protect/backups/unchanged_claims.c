@@ -30,7 +30,9 @@ static json_t *read_volumes(struct cli_session *s, const json_t *documents,
     return volumes;
 }
 
-/* Returns a map from each such PVC's name to the cause, or NULL if no other PVC would be left. */
+/*
+ * Returns a map from each such PVC's name to the cause, or NULL if no other PVC would be left.
+ */
 static json_t *find_unchanged(struct cli_session *s, const json_t *documents)
 {
     /* The backup of a pod turns its ephemeral volumes into ordinary PVCs. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/schedules/publish_snapshot.c - decant publish --snapshot: lets a DataSource follow
- * a schedule that runs only on request, requests a snapshot, and waits until it is published.
+ * cli/protect/schedules/publish_snapshot.c - decant publish --snapshot: lets a DataSource
+ * follow a schedule that runs only on request, requests a snapshot, and waits until it is
+ * published.
  */
 #include "cli/commands.h"
 

@@ -9,8 +9,8 @@
 /* The view owns both values. */
 struct dc_ex_backup_readers {
     /*
-     * A PVC that waits to get its own data back, or NULL. The workload is incomplete until then,
-     * so no backup is stored or deleted.
+     * A PVC that waits to get its own data back, or NULL. The workload is incomplete until
+     * then, so no backup is stored or deleted.
      */
     const json_t *recovering;
     /* The names of the backups that copies read or will read, which must not be deleted. */

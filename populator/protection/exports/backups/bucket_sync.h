@@ -65,8 +65,8 @@ bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct 
                                 struct dc_ex_bucket *bucket, struct dc_outcome *out);
 
 /*
- * Whether the spec can require changes in the bucket. Otherwise a sync only refreshes the status
- * and removes abandoned backups, which the credentials need not allow.
+ * Whether the spec can require changes in the bucket. Otherwise a sync only refreshes the
+ * status and removes abandoned backups, which the credentials need not allow.
  */
 bool dc_ex_needs_sync(const json_t *export);
 /* Returns whether the bucket has been listed since the last backup and change of the spec. */

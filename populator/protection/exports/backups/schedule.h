@@ -120,5 +120,8 @@ bool dc_ex_has_owned_url(const json_t *export);
  * VolumeExport with that UID in this cluster, or NULL.
  */
 bool dc_ex_may_replace_owner(const json_t *export, const char *uid, const json_t *owner);
-/* Returns true if retention may run. `is_recovering` is true while a PVC waits for its own data. */
+/*
+ * Returns true if retention may run. `is_recovering` is true while a PVC waits for its own
+ * data.
+ */
 bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recovering);

@@ -140,7 +140,9 @@ struct dc_ex_volume {
      * directly.
      */
     const char *copy_name, *copy_uid;
-    /* For a live backup, the UID of the user's PVC and the SELinux level of its pods, or NULL. */
+    /*
+     * For a live backup, the UID of the user's PVC and the SELinux level of its pods, or NULL.
+     */
     const char *live_uid, *selinux_level;
     struct dc_ex_memory *memory;
     struct dc_ex_observed observed;

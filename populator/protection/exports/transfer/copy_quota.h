@@ -3,8 +3,9 @@
  * exports/transfer/copy_quota.h - how the temporary PVCs of backups share a namespace's quota.
  *
  * Each volume is copied, uploaded and deleted by itself. A backup may always have one temporary
- * PVC if that fits. It takes more only while those of all exports and drills leave at least half
- * of the spare quota free. Everything is derived from the PVCs, so a restart loses nothing.
+ * PVC if that fits. It takes more only while those of all exports and drills leave at least
+ * half of the spare quota free. Everything is derived from the PVCs, so a restart loses
+ * nothing.
  */
 #pragma once
 #include "exports/transfer/push.h"

@@ -5,8 +5,8 @@
  *
  * Once the PVC is ready and the credentials are loaded, an agent uploads the volume, and
  * status.push records completion. The export is deleted spec.ttlDuration later. For a
- * WorkloadSnapshot, the prefix is reserved first, and the manifests are stored last. In between,
- * each volume is copied, uploaded and deleted independently of the others.
+ * WorkloadSnapshot, the prefix is reserved first, and the manifests are stored last. In
+ * between, each volume is copied, uploaded and deleted independently of the others.
  */
 #pragma once
 #include "exports/reader/volume.h"
