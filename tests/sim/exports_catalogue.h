@@ -53,6 +53,7 @@ void chooses_a_backup_without_agents(void);
 void populates_pvcs_from_the_same_backup(void);
 void copies_pause_no_backup_and_share_one(void);
 void a_slow_copy_makes_nothing_else_stale(void);
+void a_bound_copy_makes_no_later_copy_stale(void);
 void keeps_the_undo_of_a_lossy_backup(void);
 void restores_a_backup_in_place(void);
 void recreates_a_lost_pvc_from_its_backup(void);

@@ -352,6 +352,22 @@ void a_slow_copy_makes_nothing_else_stale(void)
     sim_await(!has_backup(s.export, old));
 }
 
+/* Like a staging namespace, this one has no VolumeExport that would report the later backup. */
+void a_bound_copy_makes_no_later_copy_stale(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *old = store_in(&s, (struct snapshot){0});
+    const json_t *first = create_copy("first", "data", "fast");
+
+    await_copy(first, old, "data");
+    const char *latest = store_in(&s, (struct snapshot){0});
+
+    lose_cluster(&s);
+    assert_true(is_bound(first));
+    sim_allow_faults(true);
+    await_copy(create_copy("later", "data", "fast"), latest, "data");
+}
+
 /* The other PVC has no Import, and has been in use since the backup. */
 void a_recreated_pvc_waits_beside_newer_data(void)
 {

@@ -739,6 +739,7 @@ static const struct sim_scenario scenarios[] = {
     DRILL(populates_pvcs_from_the_same_backup, .max_runs = 6),
     DRILL(copies_pause_no_backup_and_share_one, .max_runs = 3),
     DRILL(a_slow_copy_makes_nothing_else_stale, .max_runs = 3),
+    DRILL(a_bound_copy_makes_no_later_copy_stale, .max_runs = 3),
     DRILL(a_recreated_pvc_waits_beside_newer_data, .max_runs = 6),
     DRILL(waits_for_the_user_if_a_backup_is_damaged, .max_runs = 2),
     DRILL(finds_the_last_copy_of_a_volume, .max_runs = 2),

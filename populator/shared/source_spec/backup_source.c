@@ -166,7 +166,8 @@ static bool was_superseded(const json_t *exports, const char *backup, const json
  *
  * Copies follow only copies, and other PVCs only those that are still being restored. A copy
  * does not follow a choice that was outdated before its own creation, or a steady stream of
- * jobs would hand one backup down forever.
+ * jobs would hand one backup down forever. Only the namespace's VolumeExports show that, so
+ * without them a copy also follows only those that are still being restored.
  */
 static const char *find_newest_allowed_backup(struct dc_view *v, const json_t *claim,
                                               const Decant__V1alpha1__FindBackupRequest *r)
@@ -174,11 +175,12 @@ static const char *find_newest_allowed_backup(struct dc_view *v, const json_t *c
     const json_t *exports = dc_backup_list_exports(v, dc_namespace(claim), r->schedule);
     const json_t *claims = dc_backup_list_claims(v, dc_namespace(claim), r->schedule), *other;
     const bool is_copy = strcmp(r->volume, dc_name(claim)) != 0;
+    const bool follows_bound = is_copy && json_array_size(exports) > 0;
     size_t i;
 
     json_array_foreach (claims, i, other) {
         if (dc_backup_is_copy(v, other) != is_copy ||
-            (!is_copy && dc_json_str(other, "spec.volumeName")))
+            (!follows_bound && dc_json_str(other, "spec.volumeName")))
             continue;
         json_t *source = parse_source(find_temporary_pvc(v, other));
         const struct dc_lineage lineage = dc_backup_get_lineage(v, other);
@@ -186,7 +188,8 @@ static const char *find_newest_allowed_backup(struct dc_view *v, const json_t *c
             source ? dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")
                    : lineage.latest;
 
-        if (latest[0] && (is_copy ? !was_superseded(exports, latest, claim) : source != NULL))
+        if (latest[0] &&
+            (follows_bound ? !was_superseded(exports, latest, claim) : source != NULL))
             return json_string_value(dc_view_hold(v, json_string(latest)));
     }
     return NULL;
