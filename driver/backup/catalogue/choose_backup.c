@@ -247,15 +247,16 @@ static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
 
 /*
  * A sibling that b was taken from has been in use since, so its data is newer than b. One
- * without a lineage was not populated from a backup.
+ * without a lineage was not populated from a backup. A sibling that is missing from b belongs
+ * to the workload all the same.
  */
-static int check_sibling(const struct dc_catalogue *c, const struct dc_backup *b,
-                         const struct sibling *s, struct dc_err *err)
+static int check_sibling(const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
 {
     const char *from = s->lineage.from;
     const bool is_newer = !s->lineage.line[0] || is_backup_of(b, s);
 
-    if ((!dc_json_strings_contain(b->volumes, s->volume) && !was_passed_over(c, b, s)) ||
+    if ((!dc_json_strings_contain(b->volumes, s->volume) &&
+         !dc_json_strings_contain(b->missing, s->volume)) ||
         strcmp(from, b->name) == 0)
         return 0;
     return dc_fail(
@@ -343,14 +344,12 @@ const char *dc_catalogue_latest(const struct dc_catalogue *c,
 }
 
 /*
- * A partial backup is judged by the requested volume. If that is missing, an earlier backup is
- * used only if the user allows mixed ages.
+ * Checks a backup that has been read. A partial one is judged by the requested volume. If that
+ * is missing, an earlier backup is used only if the user allows mixed ages.
  */
 static int check_usable(struct dc_catalogue *c, const struct dc_backup_criteria *w,
                         struct dc_backup *b, struct dc_err *err)
 {
-    if (dc_catalogue_read(c, b, err) != 0)
-        return -1;
     const bool is_enough =
         b->state == DC_BACKUP_COMPLETE ||
         (b->state == DC_BACKUP_PARTIAL &&
@@ -438,6 +437,9 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
             err, DC_PRECONDITION, 0,
             "schedule %s has no finished backup %s. Correct or remove spec.backup.name",
             w->schedule, w->chosen);
+    /* Until its manifests are read, a backup also lists the volumes that it has skipped. */
+    if (b && dc_catalogue_read(c, b, err) != 0)
+        return -1;
     if (b && !has_volume(b, w)) {
         rest.up_to = b->name;
         b = NULL;
@@ -447,7 +449,7 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
         return -1;
     for (size_t i = 0; b && i < w->siblings.n; i++) {
         s = parse_sibling(w->siblings.item[i]);
-        if (check_sibling(c, b, &s, err) != 0)
+        if (check_sibling(b, &s, err) != 0)
             return -1;
     }
     *ret = b;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "base/time/retention.h"
 #include "catalogue/choose_backup.h"
 
@@ -20,7 +21,9 @@
 #define OF_WEB(key)     "b." #key ".name=web-19700103-000000 "
 #define LACKS(key, volume) \
     "b." #key ".state=partial b." #key ".v." volume "=null b." #key ".missing=['" volume "'] "
-#define NO_DATA "b.p.v.data=null b.q.v.data=null b.r.v.data=null "
+/* The marker lists a volume that was skipped later. */
+#define SKIPPED(key, volume) "b." #key ".state=partial b." #key ".missing=['" volume "'] "
+#define NO_DATA              "b.p.v.data=null b.q.v.data=null b.r.v.data=null "
 
 static const json_t *facts;
 
@@ -39,6 +42,10 @@ int __wrap_dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup,
                              struct dc_err *err)
 {
     assert_in_range(backup - c->backups, 0, c->n - 1);
+    for (size_t i = json_array_size(backup->volumes); i-- > 0;)
+        if (dc_json_strings_contain(backup->missing,
+                                    json_string_value(json_array_get(backup->volumes, i))))
+            assert_int_equal(json_array_remove(backup->volumes, i), 0);
     return fail_if_down(backup->name, err);
 }
 
@@ -200,6 +207,8 @@ TEST(a_bad_backup_is_never_replaced_by_an_older_one)
         {"a partial backup by name", "b.r.state=partial name=" DAY(4), "4 of 4"},
         {"a named partial backup lacks the volume",
          LACKS(r, "data") "says=partial name=" DAY(4), "waits"},
+        {"the named backup has skipped it", SKIPPED(r, "data") "mixed=true name=" DAY(4),
+         "3 of 4"},
         {"the backup before the named one is partial",
          "b.r.v.data=null " LACKS(q, "data") "says=partial name=" DAY(4), "waits"},
         {"the named backup is unreadable", "b.r.state=unreadable name=" DAY(4), "error"},
@@ -270,7 +279,10 @@ TEST(the_volumes_of_a_workload_come_from_one_backup)
         {"that backup cannot be read", SIBLING(3, 4) LACKS(r, "logs") "down=" DAY(4), "error"},
         {"that backup is chosen by name",
          SIBLING(3, 4) LACKS(r, "logs") "says='does not match' name=" DAY(4), "waits"},
-        {"the partial backup is newer than that restore", LACKS(r, "logs"), "4 of 4"},
+        {"the partial backup is newer than that restore",
+         LACKS(r, "logs") "says='does not match'", "waits"},
+        {"the latest has skipped a sibling that is in use",
+         SKIPPED(r, "logs") "sibling='logs line=l' says='newer data. '", "waits"},
         {"the sibling was removed before its restore", SIBLING(3, 4) "b.r.v.logs=null",
          "4 of 4"},
         {"an unrelated backup cannot be read", "down=" DAY(4), "2 of 3"},
