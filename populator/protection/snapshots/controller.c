@@ -279,6 +279,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_GROUPSNAPSHOT},
     {.kind = DC_KUBE_SNAPSHOTCONTENT},
     {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_IMPORT},
     {.kind = DC_KUBE_DATASOURCE},
     {.kind = DC_KUBE_PVC},
     {.kind = DC_KUBE_PV},

@@ -362,6 +362,8 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot,
     dc_autojson json_t *revisions =
         index_responses(v, dc_workload_get_revision_kind(reads->workload), "metadata.name");
     dc_autojson json_t *earlier = dc_ws_list_earlier_pvcs(v, snapshot);
+
+    dc_ws_add_recovering_pvcs(v, reads->claims, earlier);
     struct dc_ws_findings findings = {.workload = reads->workload,
                                       .earlier_claims = earlier,
                                       .claims = reads->claims,

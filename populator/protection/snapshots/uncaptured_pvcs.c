@@ -4,9 +4,12 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text/text_list.h"
+#include "runtime/storage/restored_claim.h"
 #include "schedules/pvc_outcome.h"
+#include "shared/source_spec/backup_source.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
 #include "snapshots/lineage.h"
@@ -91,6 +94,40 @@ json_t *dc_ws_list_earlier_pvcs(struct dc_view *v, const json_t *snapshot)
             add_stored_pvcs(names, item);
     }
     return names;
+}
+
+/* A copy of another volume never held the data that it waits for. */
+static bool is_being_recovered(struct dc_view *v, const json_t *claim)
+{
+    const char *from = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
+
+    if (dc_json_str(claim, "spec.volumeName") || !dc_is_our_claim(claim) ||
+        dc_needs_empty_volume(claim))
+        return false;
+    if (from)
+        return strcmp(from, DC_RECOVER_EMPTY) != 0;
+    if (strcmp(dc_claim_source_kind(claim), "Import") != 0 || dc_backup_is_copy(v, claim))
+        return false;
+    const json_t *import =
+        dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(claim), dc_claim_source_name(claim));
+
+    /* The PVCs in a backup's manifests record that backup, and have Imports with plain URLs. */
+    if (!dc_json_at(import, "spec.backup"))
+        return dc_lineage_parse(dc_json_annotation(claim, DC_ANNOTATION_LINEAGE)).from[0];
+    const struct dc_lineage lineage = dc_backup_get_lineage(v, claim);
+    const bool starts_empty = lineage.line[0] && !lineage.from[0];
+
+    return !starts_empty;
+}
+
+void dc_ws_add_recovering_pvcs(struct dc_view *v, const json_t *claims, json_t *names)
+{
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (is_being_recovered(v, claim))
+            add_name(names, dc_json_at(claim, "metadata.name"));
 }
 
 /* --- PVCs that vanish --- */

@@ -18,6 +18,11 @@ void dc_ws_indicate_partial(json_t *status);
  * same spec.source as this snapshot or schedule.
  */
 json_t *dc_ws_list_earlier_pvcs(struct dc_view *v, const json_t *snapshot);
+/*
+ * Adds to `names` those of `claims` that wait for their own data from a backup. A new cluster
+ * has no snapshot or VolumeExport that knows of this data.
+ */
+void dc_ws_add_recovering_pvcs(struct dc_view *v, const json_t *claims, json_t *names);
 
 /*
  * Lets a snapshot in progress continue without a PVC that was deleted before it was captured.

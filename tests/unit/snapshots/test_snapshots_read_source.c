@@ -3,6 +3,7 @@
  * test_snapshots_read_source.c - what a new snapshot records about its source. A failed read
  * must not make it omit a volume, a hook or a workload to stop.
  */
+#include "chain/lineage.h"
 #include "lib/scene_server.h"
 #include "lib/test.h"
 
@@ -289,6 +290,10 @@ static void list_outcomes(struct scene *s)
 #define OWNED_BY(kind) \
     "logs.metadata.ownerReferences=[{'kind':'" kind "','name':'job','controller':true}] "
 #define EPHEMERAL "logs.metadata.name=job-v pv2.spec.claimRef.name=job-v " OWNED_BY("Pod")
+#define IMPORTED \
+    PENDING "i.kind=Import logs.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import','name':'i'} "
+#define FROM_BACKUP IMPORTED "i.spec.backup.schedule=db "
+#define LINEAGE(text) "logs@" DC_ANNOTATION_LINEAGE "='" text "' "
 #define EARLIER \
     "t.kind=WorkloadSnapshot t.spec.source={'kind':'PersistentVolumeClaim','selector':{}} "
 #define CAPTURED_LOGS EARLIER "t.status={'phase':'Succeeded','volumes':[{'claimName':'logs'}]} "
@@ -303,6 +308,20 @@ static const struct scene_case no_pvc_prevents_the_snapshot_of_another[] = {
     {"it waits for a static PV", PENDING "logs.spec.storageClassName=''",
      "data ClaimNeverBound"},
     {"a DataVolume creates it", PENDING OWNED_BY("DataVolume"), "data ClaimNeverBound"},
+    {"it waits for an image", IMPORTED, "data ClaimNeverBound+manifest"},
+    {"it waits for its backup", FROM_BACKUP, "data ClaimNotReady partial"},
+    {"it has chosen one", FROM_BACKUP LINEAGE("line=a from=db-1"),
+     "data ClaimNotReady partial"},
+    {"it starts empty", FROM_BACKUP LINEAGE("start=empty line=a"),
+     "data ClaimNeverBound+manifest"},
+    {"it is a queued job's copy", FROM_BACKUP "i.spec.backup.volume=data",
+     "data ClaimNeverBound+manifest"},
+    {"it comes from a backup's manifests", IMPORTED LINEAGE("from=db-1"),
+     "data ClaimNotReady partial"},
+    {"a recovery has replaced its source", IMPORTED "logs@" DC_ANNOTATION_RECOVER_FROM "=x",
+     "data ClaimNotReady partial"},
+    {"it is recovered without data", IMPORTED "logs@" DC_ANNOTATION_RECOVER_FROM "=EmptyVolume",
+     "data ClaimNeverBound+manifest"},
     {"an earlier snapshot has it", PENDING CAPTURED_LOGS, "data ClaimNotReady partial"},
     {"that snapshot has failed", PENDING CAPTURED_LOGS "t.status.phase=Failed",
      "data ClaimNeverBound+manifest"},
