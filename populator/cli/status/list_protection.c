@@ -57,6 +57,8 @@ static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
 
     if (c->state == DC_COVERAGE_EXCLUDED)
         return json_string("it has the label " DC_LABEL_EXCLUDE);
+    if (c->state == DC_COVERAGE_NO_DATA)
+        return json_string("it has no volume yet");
     if (c->read_error)
         return json_sprintf("its backups cannot be read: %s", c->read_error);
     if (c->losses)

@@ -190,6 +190,9 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
     }
     if (c.deadline_s == 0 && dc_pvc_is_excluded_as(claim, DC_PVC_LABELLED))
         c.state = DC_COVERAGE_EXCLUDED;
+    else if (dc_judge_pvc(&(struct dc_pvc_facts){.claim = claim, .had_data = backups != NULL})
+                 .outcome == DC_PVC_NO_DATA)
+        c.state = DC_COVERAGE_NO_DATA;
     return c;
 }
 
@@ -197,7 +200,7 @@ const char *dc_coverage_name(enum dc_coverage_state state)
 {
     static const char *const names[DC_COVERAGE_STATES] = {
         "Unprotected", "Unscheduled", "Degraded", "Overdue",
-        "Damaged",     "Protected",   "Excluded"};
+        "Damaged",     "Protected",   "Excluded", "NoData"};
 
     return names[state];
 }

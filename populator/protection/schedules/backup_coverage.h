@@ -18,6 +18,7 @@ enum dc_coverage_state {
     DC_COVERAGE_PROTECTED,
     /* It has the exclusion label, and no schedule backs it up by name. */
     DC_COVERAGE_EXCLUDED,
+    DC_COVERAGE_NO_DATA, /* It has no volume, and no backup has its name. */
     DC_COVERAGE_STATES,
 };
 

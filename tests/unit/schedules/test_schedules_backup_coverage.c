@@ -12,7 +12,7 @@
 #define LAST  "e.status.snapshots.1."
 #define BASE                                                                               \
     "cron.kind=WorkloadSnapshot cron.spec.schedule=daily data.kind=PersistentVolumeClaim " \
-    "data.metadata.creationTimestamp" AT(                                                  \
+    "data.spec.volumeName=v data.metadata.creationTimestamp" AT(                           \
         10) "e.kind=VolumeExport "                                                         \
             "e.status.snapshots=[{'name':'old'},{'name':'new','lastCopyOf':['x','data']}]" \
             " " FIRST "completionTime" AT(20) LAST "completionTime" AT(                    \
@@ -53,6 +53,10 @@ static const struct scene_case a_pvc_is_protected_by_a_recent_good_backup[] = {
     {"a deleted schedule", "cron.kind=null", "Unscheduled by:e new@30"},
     {"a suspended schedule", "cron.spec.suspend=true", "Unscheduled by:e new@30"},
     {"no export", "e.kind=null", "Unprotected"},
+    {"a Pending PVC", "e.kind=null data.spec.volumeName=null", "NoData"},
+    {"it replaces one that was backed up",
+     "data.spec.volumeName=null data.metadata.creationTimestamp" AT(45),
+     "Unprotected has_earlier_backups"},
     {"an excluded PVC", EXCLUDED "e.kind=null", "Excluded"},
     {"an earlier backup has it", EXCLUDED ALSO_IN_FIRST LAST "lastCopyOf=['x']",
      "Excluded by:e old@20"},
