@@ -114,6 +114,21 @@ bool dc_stop_has_unexpected_writer(const json_t *status, const json_t *pods, int
     return false;
 }
 
+bool dc_stop_awaits_writeback(const json_t *status, const json_t *pods, int64_t now_s)
+{
+    const json_t *volume, *pod;
+    size_t i, j;
+
+    if (now_s >= dc_time_s(status, "startTime") + WRITEBACK_S)
+        return false;
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        json_array_foreach (pods, j, pod)
+            if (dc_json_text_is(volume, "keepsReaders", IF_UNWRITTEN) &&
+                dc_workload_pod_uses_pvc(pod, get_claim_name(volume)))
+                return true;
+    return false;
+}
+
 bool dc_stop_tolerates_pod(const json_t *volume, const json_t *pod)
 {
     return json_object_get(volume, "keepsReaders") && only_reads(pod, volume);

@@ -18,6 +18,11 @@ void dc_stop_record_readers(json_t *volume, const json_t *pv,
                             int64_t now_s);
 /* Whether a writer has appeared since "keepsReaders" was set, so that readers have to stop. */
 bool dc_stop_has_unexpected_writer(const json_t *status, const json_t *pods, int64_t now_s);
+/*
+ * Whether a reader keeps a disk mounted whose last writes may still be in the page cache. A
+ * writer that was deleted just before the snapshot began has left no trace.
+ */
+bool dc_stop_awaits_writeback(const json_t *status, const json_t *pods, int64_t now_s);
 
 /* Whether the pod may use the PVC during the stop. */
 bool dc_stop_tolerates_pod(const json_t *volume, const json_t *pod);

@@ -385,6 +385,19 @@ static void check_restart(const struct check_context *c)
 
 /* --- The list --- */
 
+static void check_readers(const struct check_context *c)
+{
+    const json_t *status = dc_stop_get_status(c->stop);
+    const int64_t now_s = c->view->wall_ms / 1000;
+
+    if (dc_stop_has_unexpected_writer(status, c->stop->pods, now_s))
+        c->verdict->is_outdated = true;
+    else if (dc_stop_awaits_writeback(status, c->stop->pods, now_s))
+        dc_stop_report(
+            c->verdict, DC_STOP_WAIT, NULL,
+            "waiting for earlier writes to reach a volume that a read-only pod keeps mounted");
+}
+
 /* An operation keeps its place in the queue while Jobs come and go. */
 static void check_turn(const struct check_context *c)
 {
@@ -408,9 +421,8 @@ void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct d
     if (!has_stopped && !dc_check_returned_pods(stop, ret))
         return;
     dc_check_vms(v, stop, ret);
-    if (!has_stopped && dc_group_get_current(dc_stop_get_status(stop)) == 0 &&
-        dc_stop_has_unexpected_writer(dc_stop_get_status(stop), stop->pods, v->wall_ms / 1000))
-        ret->is_outdated = true;
+    if (!has_stopped && dc_group_get_current(dc_stop_get_status(stop)) == 0)
+        check_readers(&c);
     if (may_stop)
         check_removal(&c, has_stopped);
     if (swap)

@@ -75,6 +75,7 @@ static void check_and_stop(struct scene *s)
 #define LATE                                                                                \
     FINISHED "pod.status.containerStatuses.1.state.terminated.finishedAt=2026-01-01T00:00:" \
              "00Z "
+#define BEGAN    "op.status.startTime=" AT("00:02:00") " "
 #define NOTEBOOK POD("z", "data") READS("z")
 
 static const struct scene_case only_writers_stop[] = {
@@ -84,7 +85,15 @@ static const struct scene_case only_writers_stop[] = {
     {"it reads another PVC", KEEPS "pod.spec.readOnlyClaims=['logs']", "proceed remove=pod"},
     {"a bare pod reads", KEEPS NOTEBOOK, "proceed remove=pod"},
     {"it would have to stop", NOTEBOOK, "refuse InUse remove=pod"},
-    {"no writer has appeared", UNWRITTEN READS("pod"), "proceed"},
+    {"a deleted writer's pages may be dirty", UNWRITTEN READS("pod") BEGAN "now=179", "wait"},
+    {"the reader has the second PVC",
+     BEGAN "now=179 op.status.volumes.1.claimName=logs "
+           "op.status.volumes.1.keepsReaders=IfUnwritten " POD(
+               "z", "logs") "z.spec.readOnlyClaims=['logs']",
+     "wait remove=pod"},
+    {"no reader keeps the disk mounted", UNWRITTEN BEGAN "now=179 pod=null " POD("z", "logs"),
+     "proceed"},
+    {"no writer has appeared", UNWRITTEN READS("pod") BEGAN "now=180", "proceed"},
     {"one has", UNWRITTEN, "proceed is_outdated remove=pod"},
     {"it uses the second PVC",
      UNWRITTEN READS("pod") "op.status.volumes.1.claimName=logs "
