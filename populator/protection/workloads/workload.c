@@ -19,6 +19,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/storage_class.h"
 #include "schedules/pvc_outcome.h"
+#include "workloads/template_claims.h"
 
 bool dc_workload_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 {
@@ -237,6 +238,16 @@ static void add_template_claims(struct dc_workload_volumes *v, const json_t *set
     json_array_foreach (claims, i, claim)
         if (is_statefulset_pvc(dc_name(claim), template, name))
             add_claim(v, dc_name(claim));
+}
+
+json_t *dc_workload_list_template_claims(const json_t *set, const json_t *template,
+                                         const json_t *claims)
+{
+    DC_AUTO(dc_workload_volumes_done)
+    struct dc_workload_volumes v = {json_array(), json_array()};
+
+    add_template_claims(&v, set, dc_name(template), claims);
+    return json_incref(v.claims);
 }
 
 static void add_set_claims(struct dc_workload_volumes *v, const json_t *set,

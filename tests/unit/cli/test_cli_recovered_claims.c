@@ -3,6 +3,7 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
+#include "backup_manifests/volumes.h"
 #include "cli/protect/backups/recovered_claims.h"
 #include "kube/vm_state.h"
 #include "runtime/storage/restored_claim.h"
@@ -61,3 +62,41 @@ static const struct scene_case a_pvc_is_tied_to_its_workload[] = {
 SCENE_TEST(a_pvc_is_tied_to_its_workload,
            "c.kind=PersistentVolumeClaim c.spec.volumeName=pv w.kind=VirtualMachine ",
            describe_claim);
+
+static void list_waiting_claims(struct scene *s)
+{
+    dc_autojson json_t *documents = json_pack("[{} O]", scene_get(s, "db"));
+    dc_autojson json_t *claims =
+        backups_build_waiting_claims(documents, json_object_get(s->objects, "missing"));
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        dc_autojson json_t *original = dc_recovery_original(claim);
+
+        scene_add(s, true, "%s:%s,%s", dc_name(claim),
+                  dc_json_text_or_empty(claim, "spec.resources.requests.storage"),
+                  dc_json_text_or_empty(original, "storageClassName"));
+        scene_add(s, dc_json_label(claim, "tier"), "labelled");
+        assert_string_equal(dc_json_label(claim, "app"), "db");
+        assert_true(dc_is_our_claim(claim));
+        assert_string_equal(dc_claim_source_kind(claim), "Import");
+        assert_string_equal(dc_claim_source_name(claim), dc_name(claim));
+    }
+}
+
+#define SET                                                                                \
+    "db.kind=StatefulSet db.spec={'replicas':1,'selector':{'matchLabels':{'app':'db'}}} "  \
+    "db.spec.volumeClaimTemplates=[{'metadata':{'name':'wal','labels':{'tier':'log'}}},{'" \
+    "metadata':{'name':'data'}}] "                                                         \
+    "db.spec.volumeClaimTemplates.1.spec.resources.requests.storage='1Gi' "
+
+static const struct scene_case a_missing_replica_waits_for_its_data[] = {
+    {"the backup is complete", "", ""},
+    {"it lacks a replica's PVC", "missing=['data-db-0']", "data-db-0:1Gi,"},
+    {"it lacks several", "missing=['data-db-7','wal-db-0']",
+     "wal-db-0:, labelled data-db-7:1Gi,"},
+    {"no template creates the PVC", "missing=['share','data-db-old']", ""},
+};
+
+SCENE_TEST(a_missing_replica_waits_for_its_data, SET, list_waiting_claims);

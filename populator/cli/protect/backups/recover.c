@@ -18,6 +18,7 @@
 #include "chain/manifests_header.h"
 #include "cli/common/text_output.h"
 #include "cli/protect/backups/create_objects.h"
+#include "cli/protect/backups/recovered_claims.h"
 #include "cli/protect/backups/rewrite_manifests.h"
 #include "cli/protect/backups/storage_classes.h"
 #include "cli/protect/backups/volume_reader.h"
@@ -125,9 +126,10 @@ static int reverify_damaged_backup(struct recover *r, struct dc_err *err)
 
 /*
  * Fail if an earlier backup has a volume that this one lacks. That includes an unbound PVC,
- * because a new cluster does not know the backups of a lost one.
+ * because a new cluster does not know the backups of a lost one. Also fail if a replica lacks
+ * its data, which means that there are `waiting` PVCs.
  */
-static int check_lacking_volumes(struct recover *r, struct dc_err *err)
+static int check_lacking_volumes(struct recover *r, const json_t *waiting, struct dc_err *err)
 {
     dc_autojson json_t *lacking = json_copy(r->backup->missing);
     const json_t *item;
@@ -139,7 +141,22 @@ static int check_lacking_volumes(struct recover *r, struct dc_err *err)
         if (dc_catalogue_has_earlier_copy(&r->store.catalogue, r->backup,
                                           json_string_value(item)))
             return refuse_backup(r, lacking, err);
-    return 0;
+    return json_array_size(waiting) > 0 ? refuse_backup(r, lacking, err) : 0;
+}
+
+/* Without these PVCs, their StatefulSet would create empty ones. */
+static void add_waiting_pvcs(struct backups_objects *objects, const json_t *waiting)
+{
+    json_t *claim;
+    size_t i;
+
+    json_array_foreach (waiting, i, claim) {
+        copy_print_line(stderr,
+                        "decant backups recover: the backup lacks PVC %s, which waits for an "
+                        "Import with that name. To start it empty, delete the PVC and its pod",
+                        dc_name(claim));
+        (void)json_array_append(objects->unbound_claims, claim);
+    }
 }
 
 /* A pod cannot start without its PVC, even if that had no volume yet. */
@@ -173,7 +190,10 @@ static int choose_backup(struct recover *r, struct dc_err *err)
     if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0 ||
         dc_recovery_read_unbound_pvcs(r->manifests.text, &r->objects.unbound_claims, err) != 0)
         return dc_wrap(err, "%s", b->name);
-    if (!r->store.settings->salvage && !is_named && check_lacking_volumes(r, err) != 0)
+    dc_autojson json_t *waiting =
+        backups_build_waiting_claims(r->manifests.documents, b->missing);
+
+    if (!r->store.settings->salvage && !is_named && check_lacking_volumes(r, waiting, err) != 0)
         return -1;
     if (!r->store.settings->salvage && b->drill.damage[0] &&
         reverify_damaged_backup(r, err) != 0)
@@ -192,6 +212,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
                                           .missing_volumes = b->missing,
                                           .unbound_claims = r->objects.unbound_claims,
                                           .losses = b->losses};
+    add_waiting_pvcs(&r->objects, waiting);
     add_unbound_pvcs(&r->objects);
     return 0;
 }

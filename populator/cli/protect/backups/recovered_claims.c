@@ -4,10 +4,13 @@
 
 #include <string.h>
 
+#include "backup_manifests/volumes.h"
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
 #include "kube/vm_state.h"
 #include "runtime/storage/restored_claim.h"
+#include "workloads/template_claims.h"
 
 /* The value of DC_ANNOTATION_RECOVERED_FOR until the workload exists. */
 #define NO_WORKLOAD "none"
@@ -26,6 +29,59 @@ const json_t *backups_find_workload(const json_t *documents)
     for (size_t i = 0; !workload && i < DC_LEN(kinds); i++)
         workload = dc_json_find(documents, "kind", kinds[i]);
     return workload;
+}
+
+static bool is_from_template(const char *name, const json_t *set, const json_t *template)
+{
+    dc_autojson json_t *claims = json_pack("[{s{ss}}]", "metadata", "name", name);
+    dc_autojson json_t *matching = dc_workload_list_template_claims(set, template, claims);
+
+    return dc_json_strings_contain(matching, name);
+}
+
+/* The manifests record a template's StorageClass in an annotation of the StatefulSet. */
+static json_t *build_waiting_claim(const char *name, const json_t *set, const json_t *template)
+{
+    dc_autojson json_t *classes = dc_recovery_original(set);
+    dc_autojson json_t *original =
+        json_pack("{sO*}", "storageClassName", json_object_get(classes, dc_name(template)));
+    dc_autofree char *text = dc_json_text(original);
+    json_t *labels = json_object();
+
+    (void)json_object_update(labels, dc_json_at(template, "metadata.labels"));
+    (void)json_object_update(labels, dc_json_at(set, "spec.selector.matchLabels"));
+    return json_pack("{ss ss s{ss so s{ss ss}} s{sO* sO* sO* sO* s{ss ss ss}}}", "apiVersion",
+                     "v1", "kind", "PersistentVolumeClaim", "metadata", "name", name, "labels",
+                     labels, "annotations", DC_ANNOTATION_ORIGINAL, text,
+                     DC_ANNOTATION_RECOVER_FROM, name, "spec", "accessModes",
+                     dc_json_at(template, "spec.accessModes"), "volumeMode",
+                     dc_json_at(template, "spec.volumeMode"), "storageClassName",
+                     dc_json_at(template, "spec.storageClassName"), "resources",
+                     dc_json_at(template, "spec.resources"), "dataSourceRef", "apiGroup",
+                     DC_KUBE_GROUP, "kind", "Import", "name", name);
+}
+
+static void add_waiting_claims(json_t *claims, const json_t *set, const json_t *missing)
+{
+    const json_t *template, *name;
+    size_t i, j;
+
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template)
+        json_array_foreach (missing, j, name)
+            if (is_from_template(json_string_value(name), set, template))
+                (void)json_array_append_new(
+                    claims, build_waiting_claim(json_string_value(name), set, template));
+}
+
+json_t *backups_build_waiting_claims(const json_t *documents, const json_t *missing)
+{
+    json_t *claims = json_array();
+    const json_t *document;
+    size_t i;
+
+    json_array_foreach (documents, i, document)
+        add_waiting_claims(claims, document, missing);
+    return claims;
 }
 
 void backups_annotate_unused(json_t *documents)

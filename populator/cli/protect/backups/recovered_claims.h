@@ -9,6 +9,12 @@
 /* Returns the workload among a backup's manifests, or NULL. */
 const json_t *backups_find_workload(const json_t *documents);
 
+/*
+ * Returns a new array of manifests for those `missing` PVCs that a StatefulSet would create
+ * empty. Each waits for an Import with its own name.
+ */
+json_t *backups_build_waiting_claims(const json_t *documents, const json_t *missing);
+
 /* Annotates the manifests' PVCs as waiting for their workload. */
 void backups_annotate_unused(json_t *documents);
 
