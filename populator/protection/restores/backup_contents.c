@@ -19,6 +19,7 @@
 #include "chain/manifests_header.h"
 #include "restores/definition.h"
 #include "restores/unchanged_claims.h"
+#include "workloads/template_claims.h"
 
 static bool is_left_alone(const char *claim, const struct dc_wr_findings *f)
 {
@@ -175,6 +176,26 @@ static void add_unbound_claims(json_t *status, const json_t *restore, const json
     }
 }
 
+/* A backup does not list its excluded PVCs, but the labels of its claim templates reveal them. */
+static void add_excluded_claims(json_t *status, const json_t *workload)
+{
+    const json_t *template, *name;
+    size_t i, j;
+
+    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
+        if (!dc_pvc_is_excluded_as(template, DC_PVC_LABELLED))
+            continue;
+        dc_autojson json_t *names = dc_workload_list_template_claims(workload, template, NULL);
+
+        json_array_foreach (names, j, name)
+            if (!dc_json_find(json_object_get(status, "volumes"), "claimName",
+                              json_string_value(name)))
+                (void)dc_json_append(status, "excludedVolumes",
+                                     json_pack("{ss ss}", "name", json_string_value(name),
+                                               "reason", DC_PVC_LABELLED));
+    }
+}
+
 /* Only the VolumeExport knows when the snapshot began. The name has the due time. */
 static void add_capture_time(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f)
@@ -219,6 +240,7 @@ json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings
         (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
         return NULL;
     add_unbound_claims(status, restore, contents, f);
+    add_excluded_claims(status, workload);
     add_capture_time(status, restore, f);
     if (dc_json_bool(contents, "rolling"))
         (void)dc_json_append(status, "sourceIndications",

@@ -11,6 +11,7 @@
 #include "restores/copy_labels.h"
 #include "restores/definition.h"
 #include "restores/empty_claims.h"
+#include "restores/mixed_ages.h"
 #include "restores/objects.h"
 #include "restores/repeats.h"
 #include "restores/unchanged_claims.h"
@@ -402,10 +403,11 @@ static void add_claims_without_volumes(json_t *status, const json_t *restore,
         return;
     if (strcmp(n->from, n->to) == 0)
         dc_wr_record_unchanged(status, restore, f);
-    json_array_foreach (dc_json_at(f->snapshot, "status.excludedVolumes"), i, item)
-        dc_wr_record_empty_claim(
-            status, restore, item,
-            rename_claim(workload, n, dc_json_text_or_empty(item, "name"), name), f);
+    json_array_foreach (dc_json_at(f->snapshot, "status.excludedVolumes"), i, item) {
+        (void)rename_claim(workload, n, dc_json_text_or_empty(item, "name"), name);
+        dc_wr_record_absent_exclusion(status, item, name, f);
+        dc_wr_record_empty_claim(status, restore, item, name, f);
+    }
 }
 
 static bool add_volumes(json_t *status, const json_t *restore, const struct name_mapping *n,
@@ -429,7 +431,8 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
             !dc_wr_record_sources(volume, restore, taken, f))
             return false;
     }
-    return dc_wr_check_remaining_volumes(status, restore, f, r);
+    return dc_wr_check_remaining_volumes(status, restore, f, r) &&
+           dc_wr_check_late_replicas(status, restore, f, r);
 }
 
 /* The manifest of a deleted PVC is taken to be like the PVC in the snapshot. */

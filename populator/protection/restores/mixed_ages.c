@@ -10,13 +10,13 @@
 #include "restores/objects.h"
 #include "restores/unchanged_claims.h"
 
-/* A user who selects PVCs knows that the others stay as they are. A move changes no data. */
-static bool allows_mixed_ages(const struct dc_wr_observation *s)
+/* A user who selects PVCs knows that the others stay as they are. */
+static bool allows_mixed_ages(const json_t *restore)
 {
-    const json_t *spec = json_object_get(s->restore, "spec");
+    const json_t *spec = json_object_get(restore, "spec");
 
-    if (s->observed.is_move || (dc_json_text_is(spec, "target.kind", "PersistentVolumeClaim") &&
-                                dc_json_at(spec, "target.name")))
+    if (dc_json_text_is(spec, "target.kind", "PersistentVolumeClaim") &&
+        dc_json_at(spec, "target.name"))
         return true;
     return dc_json_at(spec, "allowMixed") ? dc_json_bool(spec, "allowMixed")
                                           : dc_json_at(spec, "claimNames") != NULL;
@@ -149,14 +149,18 @@ static size_t measure_stem(const char *name)
 }
 
 /* StatefulSets and most operators name the PVCs of their replicas STEM-ORDINAL. */
-static bool has_restored_sibling(const struct dc_wr_observation *s, const char *name)
+static bool has_restored_sibling(const json_t *status, const char *name)
 {
     const size_t len = measure_stem(name);
+    const json_t *volume;
+    size_t i;
 
-    for (size_t i = 0; len > 0 && i < s->observed.n_volumes; i++)
-        if (measure_stem(s->volumes[i].name) == len &&
-            strncmp(s->volumes[i].name, name, len) == 0)
+    json_array_foreach (len > 0 ? json_object_get(status, "volumes") : NULL, i, volume) {
+        const char *restored = dc_json_text_or_empty(volume, "claimName");
+
+        if (measure_stem(restored) == len && strncmp(restored, name, len) == 0)
             return true;
+    }
     return false;
 }
 
@@ -173,10 +177,37 @@ static const char *find_newer_replica(const struct dc_wr_observation *s)
 
     json_array_foreach (captured ? s->related->claims : NULL, i, claim)
         if (is_left_out(s, dc_name(claim)) && !(undoes_move && dc_wr_was_swapped(claim)) &&
-            has_restored_sibling(s, dc_name(claim)) &&
+            has_restored_sibling(json_object_get(s->restore, "status"), dc_name(claim)) &&
             strcmp(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), captured) > 0)
             return dc_name(claim);
     return NULL;
+}
+
+static bool refuse_mixed_ages(const json_t *restore, const char *claim, struct dc_ws_refusal *r)
+{
+    return dc_ws_refuse(r, "MixedAges",
+                        "the %s lacks PVC %s, so the workload would start on data of "
+                        "different ages. To allow that, add --allow-mixed (spec.allowMixed)",
+                        dc_json_at(restore, "spec.backup") ? "backup" : "snapshot", claim);
+}
+
+bool dc_wr_check_late_replicas(const json_t *status, const json_t *restore,
+                               const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const json_t *each;
+    size_t i;
+
+    if (allows_mixed_ages(restore))
+        return true;
+    json_array_foreach (dc_json_at(f->snapshot, "status.excludedVolumes"), i, each) {
+        const char *name = dc_json_text_or_empty(each, "name");
+
+        if (dc_get_recorded_outcome(each) == DC_PVC_NO_DATA &&
+            dc_json_str(dc_wr_find_by_name(f->claims, name), "spec.volumeName") &&
+            !dc_wr_is_unchanged(status, name) && has_restored_sibling(status, name))
+            return refuse_mixed_ages(restore, name, r);
+    }
+    return true;
 }
 
 bool dc_wr_check_ages(struct dc_wr_observation *s)
@@ -187,7 +218,7 @@ bool dc_wr_check_ages(struct dc_wr_observation *s)
     if (covers_workload(s) && !list_future_claims(s, &used))
         return false;
     if (s->observed.objection.reason || refuse_unused_claim(s, used.claims) ||
-        allows_mixed_ages(s))
+        s->observed.is_move || allows_mixed_ages(s->restore))
         return true;
     const char *name = find_missing_claim(s);
 
@@ -195,9 +226,6 @@ bool dc_wr_check_ages(struct dc_wr_observation *s)
         name =
             covers_workload(s) ? find_unrestored_claim(s, used.claims) : find_newer_replica(s);
     if (name)
-        (void)dc_ws_refuse(&s->observed.objection, "MixedAges",
-                           "the %s lacks PVC %s, so the workload would start on data of "
-                           "different ages. To allow that, add --allow-mixed (spec.allowMixed)",
-                           dc_json_at(s->restore, "spec.backup") ? "backup" : "snapshot", name);
+        (void)refuse_mixed_ages(s->restore, name, &s->observed.objection);
     return true;
 }

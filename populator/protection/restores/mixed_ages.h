@@ -9,3 +9,10 @@
  * than the restored ones. Returns false if the status lacks a manifest.
  */
 bool dc_wr_check_ages(struct dc_wr_observation *s);
+
+/*
+ * Refuses a new restore if a replica's PVC had no data when the others were captured, but has a
+ * volume by now. A backup's list of such PVCs is available only when the restore begins.
+ */
+bool dc_wr_check_late_replicas(const json_t *status, const json_t *restore,
+                               const struct dc_wr_findings *f, struct dc_ws_refusal *r);

@@ -128,22 +128,34 @@ static struct dc_pvc_verdict judge_moved_pvc(const char *name, enum dc_pvc_reque
         .request = request, .replaced_volume = dc_wr_find_volume_of(f, name)});
 }
 
+static void add_unchanged(json_t *status, const char *name, const char *reason,
+                          const char *message)
+{
+    if (!dc_wr_is_unchanged(status, name))
+        (void)dc_json_append(
+            status, "unchanged",
+            json_pack("{ss ss ss}", "name", name, "reason", reason, "message", message));
+}
+
 static void record_claim(json_t *status, const json_t *restore, const char *name,
                          const struct dc_wr_findings *f)
 {
     const enum dc_pvc_request request =
         dc_get_pvc_request(dc_json_at(restore, "spec.target"), name);
-
-    if (dc_wr_is_unchanged(status, name))
-        return;
     const struct dc_pvc_verdict verdict = dc_json_at(restore, "spec.move")
                                               ? judge_moved_pvc(name, request, f)
                                               : dc_wr_judge_replaced_pvc(name, request, f);
 
     if (verdict.outcome == DC_PVC_EXCLUDED)
-        (void)dc_json_append(status, "unchanged",
-                             json_pack("{ss ss ss}", "name", name, "reason", verdict.reason,
-                                       "message", verdict.message));
+        add_unchanged(status, name, verdict.reason, verdict.message);
+}
+
+void dc_wr_record_absent_exclusion(json_t *status, const json_t *uncaptured, const char *name,
+                                   const struct dc_wr_findings *f)
+{
+    if (dc_json_text_is(uncaptured, "reason", DC_PVC_LABELLED) &&
+        !dc_json_find(f->claims, "metadata.name", name))
+        add_unchanged(status, name, DC_PVC_LABELLED, "it had the label " DC_LABEL_EXCLUDE);
 }
 
 void dc_wr_record_unchanged(json_t *status, const json_t *restore,

@@ -18,6 +18,13 @@ struct dc_pvc_verdict dc_wr_judge_replaced_pvc(const char *name, enum dc_pvc_req
 void dc_wr_record_unchanged(json_t *status, const json_t *restore,
                             const struct dc_wr_findings *f);
 
+/*
+ * Adds `uncaptured`, an item of the snapshot's status.excludedVolumes, to status.unchanged if it
+ * was excluded by its label and no PVC has `name`, its name after the restore.
+ */
+void dc_wr_record_absent_exclusion(json_t *status, const json_t *uncaptured, const char *name,
+                                   const struct dc_wr_findings *f);
+
 static inline bool dc_wr_is_unchanged(const json_t *status, const char *claim)
 {
     return dc_json_find(json_object_get(status, "unchanged"), "name", claim) != NULL;

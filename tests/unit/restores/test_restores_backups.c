@@ -126,6 +126,10 @@ SCENE_TEST(the_only_volume_needs_no_selection, FROM_SNAPSHOT, describe_volumes);
 #define OF_NAMESPACE   LISTED "workload=null "
 #define UNBOUND        LISTED "unboundVolumes=[" CLAIM("new") "," CLAIM("next") "] "
 #define EXCLUDED(name) name ".kind=PersistentVolumeClaim " name "#" DC_LABEL_EXCLUDE "='true' "
+#define SCRATCH                                                                                \
+    "db=null " LISTED "workload.spec.replicas=1 " LISTED                                       \
+    "workload.spec.volumeClaimTemplates=[{'metadata':{'name':'d','labels':{'" DC_LABEL_EXCLUDE \
+    "':'true'}}}] "
 #define TEMPLATES                       \
     "db.spec.template.spec.volumes=[] " \
     "db.spec.volumeClaimTemplates=[{'metadata':{'name':'d'}}] "
@@ -138,6 +142,20 @@ static const struct scene_case the_backup_decides_which_volumes_there_are[] = {
     {"the message cannot list them all",
      PARTIAL LISTED "volumes=[" LONG_CLAIM "," LONG_CLAIM "," LONG_CLAIM "] says=--pvc",
      "ClaimNotInSnapshot"},
+    {"a Pending replica has data by now",
+     PVCS OF_NAMESPACE LISTED "volumes.1.claimName=db-0 " LISTED "unboundVolumes=[" CLAIM(
+         "db-1") "] p.kind=PersistentVolumeClaim p.metadata.name=db-1 p.spec.volumeName=v",
+     "MixedAges"},
+    {"a claim template is excluded", SCRATCH,
+     "replace=data create=logs ExcludedByLabel=d-db-0 workload=db"},
+    {"it has no label",
+     SCRATCH LISTED "workload.spec.volumeClaimTemplates.0.metadata.labels=null",
+     "replace=data create=logs workload=db"},
+    {"a copy has that template", SCRATCH TO("twin"),
+     "create=twin-data from=data create=twin-logs from=logs ExcludedByLabel=d-twin-0 "
+     "workload=twin"},
+    {"its PVC was stored anyway", SCRATCH LISTED "volumes.1.claimName=d-db-0",
+     "replace=data create=d-db-0 workload=db"},
     {"PVCs of a partial backup are selected", PARTIAL PICK("'data'"), "replace=data"},
     {"the user allows mixed ages", PARTIAL PVCS "r.spec.allowMixed=true",
      "replace=data create=logs"},

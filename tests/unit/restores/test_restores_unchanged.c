@@ -34,9 +34,13 @@
 #define MOVING \
     OF_WORKLOAD "r.spec.snapshotName=null r.spec.move={} logs.kind=PersistentVolumeClaim " \
     "logs.spec.resources.requests.storage='1Gi' logs.status.phase=Bound "
+#define WAS_LABELLED "snapshot.status.excludedVolumes=[{'name':'tmp','reason':'" DC_PVC_LABELLED "'}] "
 #define UNBOUND \
     "snapshot.status.excludedVolumes=[{'name':'new','reason':'" DC_PVC_NEVER_BOUND "'," \
     "'claim':{'metadata':{'labels':{'app':'a'}},'spec':{'storageClassName':'slow'}}}] "
+#define LATE_REPLICA \
+    NAMED("db-0") "snapshot.status.excludedVolumes.0.name=db-1 " \
+    "p.kind=PersistentVolumeClaim p.metadata.name=db-1 p.spec.volumeName=v "
 #define UNBOUND_CLAIM "snapshot.status.excludedVolumes.0.claim."
 // clang-format on
 
@@ -102,6 +106,10 @@ static const struct scene_case shared_and_excluded_pvcs_stay_unless_specified[] 
     {"a static disk", STATIC("ReadWriteOnce"), "data logs"},
     {"a provisioned share", "old.spec.accessModes=['ReadWriteMany']", "data logs"},
     {"the label", LABELLED, "logs data=ExcludedByLabel"},
+    {"a deleted PVC had it", WAS_LABELLED, "data logs tmp=ExcludedByLabel"},
+    {"the PVC has lost it since", WAS_LABELLED "tmp.kind=PersistentVolumeClaim", "data logs"},
+    {"a copy does without it", OF_WORKLOAD WAS_LABELLED "db=null r.spec.target.name=x",
+     "x-data x-logs x-tmp=ExcludedByLabel"},
     {"the user specifies them", SHARED LABELLED CHOSEN, "data logs"},
     {"the command has listed them", SHARED CHOSEN "r.spec.skipExcluded=true",
      "logs data=SharedVolume"},
@@ -195,6 +203,11 @@ static const struct scene_case a_pvc_without_data_is_created_but_replaces_nothin
      "data logs empty=new"},
     {"it has data by now",
      "p.kind=PersistentVolumeClaim p.metadata.name=new p.spec.volumeName=v", "data logs"},
+    {"so does a replica's", LATE_REPLICA "says=db-1", "MixedAges"},
+    {"the user allows that", LATE_REPLICA "r.spec.allowMixed=true", "data db-0"},
+    {"that replica is excluded", LATE_REPLICA "p#" DC_LABEL_EXCLUDE "='true'",
+     "data db-0 db-1=ExcludedByLabel"},
+    {"that replica is still unbound", LATE_REPLICA "p.spec=null", "data db-0 empty=db-1"},
     {"it was never created", "snapshot.status.excludedVolumes.0.claim=null",
      "data logs empty=new"},
     {"its data is missing", "snapshot.status.excludedVolumes.0.reason=ClaimNotReady",
