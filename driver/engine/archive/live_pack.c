@@ -252,10 +252,16 @@ static void pause_before_attempt(struct live_pack *p, unsigned attempt)
     (void)poll(NULL, 0, (int)ms);
 }
 
+/* Opening a file fails while another process holds a write lease, and asks it to release that. */
+static bool is_file_busy(const struct dc_err *err)
+{
+    return tree_walk_is_caused_by_change(err) || err->sys == EWOULDBLOCK;
+}
+
 /* A symlink or socket that has replaced a file makes readlink(2) or open(2) fail like this. */
 static bool is_worth_repeating(const struct dc_err *err)
 {
-    return tree_walk_is_caused_by_change(err) || err->sys == EINVAL || err->sys == ENXIO;
+    return is_file_busy(err) || err->sys == EINVAL || err->sys == ENXIO;
 }
 
 static int pack_file(void *arg, struct walk_entry *file, struct dc_err *err)
@@ -279,7 +285,7 @@ static int pack_file(void *arg, struct walk_entry *file, struct dc_err *err)
         }
         p->has_begun = false;
     }
-    if (file->depth == 0 || !tree_walk_is_caused_by_change(err))
+    if (file->depth == 0 || !is_file_busy(err))
         return -1;
     dc_err_clear(err);
     dc_left_out_add(&p->left, DC_LEFT_CHANGING, NULL, file->path);

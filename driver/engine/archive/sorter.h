@@ -30,4 +30,5 @@ int sorter_add(struct sorter *s, const void *record, size_t len, struct dc_err *
 int sorter_drain(struct sorter *s,
                  int (*visit)(void *arg, const void *record, struct dc_err *err), void *arg,
                  struct dc_err *err);
-void sorter_done(struct sorter *s); /* Accepts a zeroed struct. */
+/* Accepts a zeroed struct. The sorter is then empty, and can be used again. */
+void sorter_done(struct sorter *s);

@@ -24,6 +24,8 @@
 #define OPEN_LEVELS 64
 /* With SORTER_RUNS_MAX, this allows a directory 30 million names of 255 bytes. */
 #define SORT_BYTES (8 * DC_MIB)
+/* For a tree that is in use. Reopening a directory replaces a stale NFS handle. */
+#define LISTING_ATTEMPTS 3
 
 struct level {
     DIR *dir; /* NULL while a deep directory is closed. */
@@ -39,6 +41,7 @@ struct walk {
     struct spool_window window;
     char window_bytes[8 * WALK_NAME_SIZE];
     struct sorter sorter;
+    char last_sorted_name[WALK_NAME_SIZE];
     struct level levels[WALK_DEPTH_MAX];
     size_t depth;
     char path[PATH_MAX];
@@ -92,6 +95,17 @@ static int append_name(void *arg, const void *name, struct dc_err *err)
                                         : -1;
 }
 
+/* readdir(3) may return a name twice if its file is deleted and created again meanwhile. */
+static int append_unique_name(void *arg, const void *name, struct dc_err *err)
+{
+    struct walk *w = arg;
+
+    if (strcmp(name, w->last_sorted_name) == 0)
+        return 0;
+    memcpy(w->last_sorted_name, name, strlen(name) + 1);
+    return append_name(w, name, err);
+}
+
 static int collect_name(struct walk *w, const char *name, struct dc_err *err)
 {
     if (!w->spec->sorted_names)
@@ -110,7 +124,8 @@ static int spool_directory(struct walk *w, struct level *l, struct dc_err *err)
         if (read_name(w, l->dir, &name, err) != 0 || (name && collect_name(w, name, err) != 0))
             return -1;
     } while (name);
-    if (w->spec->sorted_names && sorter_drain(&w->sorter, append_name, w, err) != 0)
+    w->last_sorted_name[0] = '\0';
+    if (w->spec->sorted_names && sorter_drain(&w->sorter, append_unique_name, w, err) != 0)
         return -1;
     l->end = spool_length(w->names);
     return 0;
@@ -132,7 +147,8 @@ static void close_directory(struct level *l)
     l->dir = NULL;
 }
 
-static int enter_directory(struct walk *w, const struct walk_entry *e, struct dc_err *err)
+/* Prepares the next level. A failure leaves neither a descriptor nor names in the sorter. */
+static int open_level(struct walk *w, const struct walk_entry *e, struct dc_err *err)
 {
     dc_autoclose int fd =
         openat(e->dir, e->name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -141,10 +157,29 @@ static int enter_directory(struct walk *w, const struct walk_entry *e, struct dc
     *l = (struct level){.path_len = strlen(w->path)};
     if (attach_directory(l, &fd, err) != 0)
         return -1;
+    if ((w->depth < OPEN_LEVELS && !w->spec->sorted_names) || spool_directory(w, l, err) == 0)
+        return 0;
+    close_directory(l);
+    sorter_done(&w->sorter);
+    return -1;
+}
+
+static bool is_tolerated(const struct walk *w, const struct dc_err *err)
+{
+    return w->spec->is_in_use && tree_walk_is_caused_by_change(err);
+}
+
+static int enter_directory(struct walk *w, const struct walk_entry *e, struct dc_err *err)
+{
+    for (unsigned attempt = 1; open_level(w, e, err) != 0; attempt++) {
+        if (attempt == LISTING_ATTEMPTS || !is_tolerated(w, err))
+            return -1;
+        dc_err_clear(err);
+    }
     if (w->depth > OPEN_LEVELS)
-        close_directory(l - 1);
+        close_directory(&w->levels[w->depth - 1]);
     w->depth++;
-    return w->depth > OPEN_LEVELS || w->spec->sorted_names ? spool_directory(w, l, err) : 0;
+    return 0;
 }
 
 /* Sets *ret to the level's next name, or to NULL at its end. The level is then open. */
@@ -227,6 +262,24 @@ bool tree_walk_is_caused_by_change(const struct dc_err *err)
            err->sys == ELOOP || err->sys == ESTALE;
 }
 
+/* Looks the current path up from the root, because the open directories may be stale. */
+static bool is_path_gone(struct walk *w)
+{
+    char *slash = strrchr(w->path, '/');
+    dc_autoclose int parent = -1;
+    struct dc_err err = {0};
+    struct stat st;
+
+    if (!slash)
+        return false;
+    *slash = '\0';
+    const int rc = tree_open_source_dir(&w->root, w->path, &parent, &err);
+    *slash = '/';
+    if (rc != 0)
+        return err.sys != ESTALE && tree_walk_is_caused_by_change(&err);
+    return fstatat(parent, slash + 1, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
 static int visit_all(struct walk *w, struct dc_err *err)
 {
     struct walk_entry root = {.dir = w->root.root, .name = ".", .path = w->path};
@@ -238,8 +291,10 @@ static int visit_all(struct walk *w, struct dc_err *err)
             return -1;
         if (visit_next_name(w, err) == 0)
             continue;
-        if (!w->spec->is_in_use || !tree_walk_is_caused_by_change(err))
+        if (!is_tolerated(w, err))
             return -1;
+        if (!is_path_gone(w))
+            dc_left_out_add(w->spec->left, DC_LEFT_CHANGING, NULL, w->path);
         dc_err_clear(err);
     }
     return 0;

@@ -43,7 +43,10 @@ struct walk_spec {
     struct dc_left_out *left;                  /* Records what is skipped. */
     /* Skip top-level entries with names that storage systems use, such as .snapshot. */
     bool skips_system_entries;
-    /* The tree may change, so skip entries that are deleted or replaced during the walk. */
+    /*
+     * The tree may change, so skip entries that are deleted or replaced during the walk. Those
+     * that still exist are recorded in `left`.
+     */
     bool is_in_use;
     /* Skip entries whose readdir(3) type shows that they are not directories. */
     bool skips_files;

@@ -3,9 +3,12 @@
  * A live backup stores one version of each file, whenever it changes. The tests change the tree
  * from within the reader's own calls, and let GNU tar extract the blocks of the index.
  */
+#include <dirent.h>
 #include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +21,7 @@
 #include "base/time/clock.h"
 #include "chain/index.h"
 #include "chain/losses.h"
+#include "export/compression.h"
 #include "export/live_stream.h"
 #include "export/volume_call.h"
 #include "lib/dir_fixture.h"
@@ -40,6 +44,16 @@ static struct sabotage {
     size_t size; /* Of the file "m". */
     char *mapped;
 } sabotage;
+
+/* Each file is discarded once, and no path asks for a block boundary. */
+static bool discards_every_file;
+
+/* How readdir(3) misbehaves. */
+static struct listing_fault {
+    bool repeats_name, removes_directory;
+    unsigned stale_listings;
+    struct dirent *repeated;
+} listing;
 
 static void reach(enum moment moment)
 {
@@ -81,7 +95,41 @@ uint64_t __wrap_member_hash_path(const char *path)
 {
     if (strcmp(path, "./m") == 0)
         reach(AFTER_HEADER);
-    return __real_member_hash_path(path);
+    if (!discards_every_file)
+        return __real_member_hash_path(path);
+    dc_autofree char *file = dc_asprintf("tree/%s", path);
+    struct stat st;
+
+    if (stat(file, &st) == 0 && !(st.st_mode & S_IXUSR) && chmod(file, 0700) != 0)
+        abort();
+    return UINT64_MAX;
+}
+
+struct dirent *__real_readdir(DIR *dir);
+struct dirent *__wrap_readdir(DIR *dir);
+struct dirent *__wrap_readdir(DIR *dir)
+{
+    struct dirent *d = listing.repeated;
+
+    listing.repeated = NULL;
+    if (d)
+        return d;
+    d = __real_readdir(dir);
+    if (d && listing.repeats_name)
+        listing.repeated = d;
+    struct stat listed, named;
+
+    /* The listing of "n" fails after its last name. */
+    if (d || listing.stale_listings == 0 || fstat(dirfd(dir), &listed) != 0 ||
+        lstat("tree/n", &named) != 0 || listed.st_ino != named.st_ino) {
+        errno = 0;
+        return d;
+    }
+    listing.stale_listings--;
+    if (listing.removes_directory && (unlink("tree/n/file") | rmdir("tree/n")) != 0)
+        abort();
+    errno = ESTALE;
+    return NULL;
 }
 
 /* Skips the pauses between attempts. */
@@ -380,6 +428,107 @@ TEST(a_file_that_keeps_changing_is_named_and_degrades_the_backup)
         assert_int_equal(unlink("tree/m"), 0);
         assert_true(is_tree_restored());
     }
+}
+
+TEST(a_discard_keeps_the_earlier_files_of_a_full_block)
+{
+    /* With one of these paddings, an entry of 2 KiB ends exactly where the first block does. */
+    for (size_t padding = 512; padding <= 2048; padding += 512) {
+        make_tree(SMALL);
+        t_write_file("tree/a", data, padding);
+        for (unsigned i = 0; i < DC_PACKING_PIECE / 1024; i++) {
+            dc_autofree char *path = dc_asprintf("tree/f%u", i);
+
+            t_write_file(path, data + i, 512);
+        }
+        discards_every_file = true;
+        (void)push_live("1", NULL);
+        discards_every_file = false;
+        assert_true(is_tree_restored());
+    }
+}
+
+static int leased_file;
+
+static void release_lease(void)
+{
+    require(fcntl(leased_file, F_SETLEASE, F_UNLCK) == 0);
+}
+
+TEST(a_leased_file_is_retried_and_then_named)
+{
+    assert_true(signal(SIGIO, SIG_IGN) != SIG_ERR);
+    for (unsigned releases = 0; releases < 2; releases++) {
+        make_tree(SMALL);
+        leased_file = open("tree/m", O_RDWR);
+        assert_int_equal(fcntl(leased_file, F_SETLEASE, F_WRLCK), 0);
+        sabotage = (struct sabotage){AFTER_LISTING, 2, releases, release_lease, 0, NULL};
+        const struct dc_push_result result = push_live("1", NULL);
+
+        assert_int_equal(close(leased_file), 0);
+        assert_string_equal(result.content.left_out,
+                            releases ? "" : "files that kept changing (1): m");
+        assert_true(releases || unlink("tree/m") == 0);
+        assert_true(is_tree_restored());
+    }
+}
+
+static void make_tree_with_directories(void)
+{
+    make_tree(SMALL);
+    assert_int_equal(mkdir("tree/n", 0755) | mkdir("tree/o", 0755), 0);
+    t_write_file("tree/n/file", data, 10);
+    t_write_file("tree/o/file", data, 20);
+    listing = (struct listing_fault){0};
+}
+
+TEST(a_name_that_is_listed_twice_is_stored_once)
+{
+    make_tree_with_directories();
+    listing.repeats_name = true;
+    assert_int_equal(push_live("1", NULL).record.entries, 8);
+    listing.repeats_name = false;
+    assert_true(is_tree_restored());
+}
+
+static void fail_one_listing(void)
+{
+    listing.stale_listings = 1;
+}
+
+static void fail_all_listings(void)
+{
+    listing.stale_listings = UINT16_MAX;
+}
+
+/* The faults begin after the estimate, which lists the directories too. */
+static struct dc_push_result push_with_stale_listing(void (*fail)(void), bool removes_directory)
+{
+    make_tree_with_directories();
+    listing.removes_directory = removes_directory;
+    sabotage = (struct sabotage){AFTER_LISTING, 0, 1, fail, 0, NULL};
+    const struct dc_push_result result = push_live("1", NULL);
+
+    listing = (struct listing_fault){0};
+    return result;
+}
+
+TEST(a_stale_directory_is_listed_again_or_named)
+{
+    struct dc_push_result result = push_with_stale_listing(fail_one_listing, false);
+
+    assert_string_equal(result.content.left_out, "");
+    assert_true(is_tree_restored());
+
+    result = push_with_stale_listing(fail_all_listings, false);
+    assert_string_equal(result.content.left_out, "files that kept changing (1): n");
+    assert_int_equal(unlink("tree/n/file"), 0);
+    assert_true(is_tree_restored());
+
+    result = push_with_stale_listing(fail_one_listing, true);
+    assert_string_equal(result.content.left_out, "");
+    assert_int_equal(rmdir("out/n"), 0);
+    assert_true(is_tree_restored());
 }
 
 static void change_between_links(void)

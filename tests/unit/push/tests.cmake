@@ -13,6 +13,6 @@ decant_test(unit push_table
     LINK decant_push PkgConfig::ZSTD)
 decant_test(unit push_live
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_push)
-foreach(call dc_file_read_at live_file_revalidate member_hash_path poll)
+foreach(call dc_file_read_at live_file_revalidate member_hash_path poll readdir)
     target_link_options(test_push_live PRIVATE LINKER:--wrap=${call})
 endforeach()

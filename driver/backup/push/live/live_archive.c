@@ -65,7 +65,8 @@ static int begin_entry(struct dc_live_archive *a, struct dc_err *err)
     a->entry =
         (struct dc_tar_member){a->size, a->size + header, a->size + size, le64toh(e.path_hash)};
     a->cut = dc_tree_cut_rule_apply(&a->rule, &a->entry);
-    if (a->cut == DC_TREE_CUT_NONE && size > a->rule.block - a->block_len)
+    /* A full block is sent at once, so an entry that may be discarded must not fill a shared one. */
+    if (a->cut == DC_TREE_CUT_NONE && size >= a->rule.block - a->block_len)
         a->cut = DC_TREE_CUT_BEFORE;
     a->state = DC_LIVE_IN_ENTRY;
     return 0;
@@ -162,12 +163,20 @@ static void add_data(struct dc_live_archive *a)
     a->size += n;
 }
 
-static void finish_table(struct dc_live_archive *a)
+static int finish_table(struct dc_live_archive *a, struct dc_err *err)
 {
-    for (size_t i = 0; i < a->number; i++)
+    uint64_t total = 0;
+
+    for (size_t i = 0; i < a->number; i++) {
         dc_table_writer_add_block(a->table->writer, a->lengths[i]);
+        total += a->lengths[i];
+    }
+    if (total != a->size)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the blocks do not add up to the size of the archive");
     a->table->record.size = a->size;
     a->state = DC_LIVE_ENDED;
+    return 0;
 }
 
 int dc_live_archive_next_block(struct dc_live_archive *a,
@@ -176,8 +185,8 @@ int dc_live_archive_next_block(struct dc_live_archive *a,
     if (a->block_len > 0)
         a->lengths[a->number++] = (uint32_t)a->block_len;
     a->block_len = 0;
-    if (a->state == DC_LIVE_ENDING && a->size == a->entry.end)
-        finish_table(a);
+    if (a->state == DC_LIVE_ENDING && a->size == a->entry.end && finish_table(a, err) != 0)
+        return -1;
     if (a->state == DC_LIVE_ENDED)
         return 0;
     while (!is_block_complete(a)) {
