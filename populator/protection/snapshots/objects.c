@@ -125,9 +125,12 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
     int64_t since_ms = now_ms;
     char text[DC_RFC3339_SIZE];
 
-    if (plan->indication && !dc_json_append(status, "sourceIndications",
-                                            json_pack("{ss ss}", "indication", plan->indication,
-                                                      "message", plan->indication_text)))
+    if (plan->indication &&
+        !dc_json_find(json_object_get(status, "sourceIndications"), "indication",
+                      plan->indication) &&
+        !dc_json_append(status, "sourceIndications",
+                        json_pack("{ss ss}", "indication", plan->indication, "message",
+                                  plan->indication_text)))
         return false;
     if (plan->group_reason &&
         !dc_json_put(

@@ -69,8 +69,8 @@ struct dc_ws_freeze {
     /* Seconds from the freeze to the latest volume snapshot, or 0 if there is none. */
     int64_t cut_s;
     struct dc_ws_hook_summary ran; /* The results of the hooks that this process ran. */
-    /* Whether the status already reports PreHookFailed and PostHookFailed. */
-    bool pre_indicated, post_indicated;
+    /* Whether the status already reports PreHookFailed, PostHookFailed and QuiesceTimeout. */
+    bool pre_indicated, post_indicated, timeout_indicated;
     /*
      * The snapshot fails if its hooks are not allowed, and `advice` says how to accept that
      * instead.

@@ -172,6 +172,7 @@ static void observe_freeze(const json_t *snapshot, int64_t now_ms,
         .limit_s = dc_json_int(snapshot, "spec.freezeTimeoutSeconds"),
         .pre_indicated = dc_json_find(indications, "indication", "PreHookFailed") != NULL,
         .post_indicated = dc_json_find(indications, "indication", "PostHookFailed") != NULL,
+        .timeout_indicated = dc_json_find(indications, "indication", "QuiesceTimeout") != NULL,
     };
     if (dc_clock_parse(since, &since_ms))
         ret->frozen_s = (now_ms - since_ms) / 1000;

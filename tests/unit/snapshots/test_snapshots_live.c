@@ -21,7 +21,11 @@ static void plan_live(struct scene *s)
         .age_s = dc_json_int(s->objects, "age"),
         .deadline_s = 300,
         .ready_deadline_s = 900,
-        .freeze = {FLAG(has_hooks), FLAG(frozen), FLAG(thawed)},
+        .freeze = {FLAG(has_hooks), FLAG(frozen), FLAG(thawed), FLAG(timeout_indicated),
+                   .frozen_by_this_process = !dc_json_bool(s->objects, "restarted"),
+                   .ran = {FLAG(expired), .post = dc_json_bool(s->objects, "thawing")
+                                                      ? DC_WS_HOOK_RUNNING
+                                                      : DC_WS_HOOK_NOT_STARTED}},
         .live = {.phase = dc_get_live_phase(json_object_get(s->objects, "s")),
                  .export = dc_json_str(s->objects, "export"),
                  .message = "a cause"}};
@@ -34,6 +38,8 @@ static void plan_live(struct scene *s)
               dc_ws_phase_name(p.phase), p.reason);
     scene_add(s, p.action == DC_WS_READ_LIVE, "read");
     scene_add(s, p.action == DC_WS_END_LIVE, "end");
+    scene_add(s, p.indication, "%s", p.indication);
+    scene_add(s, p.indication && !p.indication_text[0], "unexplained");
     SCENE_FLAG(s, p, cut);
     SCENE_FLAG(s, p, ready);
     SCENE_FLAG(s, p, is_stored);
@@ -85,6 +91,19 @@ static const struct scene_case manifests_wait_for_the_thaw[] = {
     {"the export is deleted", "", "Failed/BackupFailed"},
 };
 SCENE_TEST(manifests_wait_for_the_thaw, PHASE("Reading"), plan_live);
+
+static const struct scene_case reading_after_the_thaw_is_not_quiesced[] = {
+    {"a second export reads during the freeze", "frozen=true", ""},
+    {"it reads during the thaw", "frozen=true thawing=true", "QuiesceTimeout"},
+    {"it reads after the thaw", "thawed=true", "QuiesceTimeout"},
+    {"that is already reported", "thawed=true timeout_indicated=true", ""},
+    {"the time limit is reported instead", "frozen=true thawing=true expired=true", ""},
+    {"a previous process may have thawed", "frozen=true restarted=true", "QuiesceTimeout"},
+    {"it had no reason to", "frozen=true restarted=true read=0", ""},
+    {"there are no hooks", "has_hooks=false restarted=true", ""},
+};
+SCENE_TEST(reading_after_the_thaw_is_not_quiesced,
+           PHASE("Reading") "has_hooks=true read=1 starting=1 ", plan_live);
 
 static const struct scene_case success_needs_a_stored_backup[] = {
     {"the manifests are missing", "read=1 stored=1", "cut"},

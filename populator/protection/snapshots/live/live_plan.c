@@ -84,6 +84,32 @@ static void plan_preparing(const struct dc_ws_observed *o, struct dc_ws_plan *p)
         p->action = DC_WS_READ_LIVE;
 }
 
+/*
+ * The thaw begins once no export is reading, but another may start or recover afterwards. If
+ * one has finished, a previous controller process may have begun the thaw without recording it.
+ */
+static bool may_be_thawed(const struct dc_ws_observed *o)
+{
+    const struct dc_ws_freeze *f = &o->freeze;
+
+    return f->thawed || f->ran.post != DC_WS_HOOK_NOT_STARTED ||
+           (!f->frozen_by_this_process && COUNT(o, READ) > 0);
+}
+
+static void plan_reading(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    const struct dc_ws_freeze *f = &o->freeze;
+
+    wait_until(o, o->ready_deadline_s, "reading the files", p);
+    /* plan.c reports a freeze that has reached its time limit. */
+    if (!f->has_hooks || f->timeout_indicated || f->ran.expired || !may_be_thawed(o))
+        return;
+    p->indication = "QuiesceTimeout";
+    (void)snprintf(
+        p->indication_text, sizeof p->indication_text,
+        "a VolumeExport may have read files after the post-snapshot hooks had begun");
+}
+
 void dc_ws_plan_live(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
     const bool is_reading = o->live.phase == DC_LIVE_READING;
@@ -92,7 +118,7 @@ void dc_ws_plan_live(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
     if (o->live.phase == DC_LIVE_PREPARING) {
         plan_preparing(o, ret);
     } else if (is_reading && count_unread(o) > 0) {
-        wait_until(o, o->ready_deadline_s, "reading the files", ret);
+        plan_reading(o, ret);
     } else if (COUNT(o, READ) > 0) {
         ret->cut = true;
         wait_until(o, o->ready_deadline_s, "completing the backup", ret);
