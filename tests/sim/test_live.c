@@ -228,6 +228,27 @@ static void thaw_when_the_snapshot_is_deleted(void)
     (void)await_backup(request_backup());
 }
 
+static void report_a_snapshot_that_ends_before_the_manifests(void)
+{
+    set_up(HOOKS);
+    sim_allow_faults(false);
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: once}, spec: "
+                   "{source: {kind: PersistentVolumeClaim, name: data}, "
+                   "copy: {consistency: Live}}}");
+    const json_t *export = create_export(NS, "once", WORKLOAD, "once", to_bucket("once"));
+
+    sim_await(
+        dc_json_str(json_array_get(dc_json_at(sim_latest(export), "status.push.volumes"), 0),
+                    "completionTime"));
+    delete_and_await(snapshot);
+    sim_allow_faults(true);
+    await_release();
+    sim_await(export_is(export, "Pending", "Unsupported"));
+    assert_true(
+        export_says(export, "cannot be completed: its live WorkloadSnapshot has ended"));
+}
+
 static void freeze_nothing_without_a_reader(void)
 {
     set_up(HOOKS);
@@ -309,6 +330,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(let_the_pod_move, 3),
     SCENARIO(store_in_two_buckets, 3),
     SCENARIO(thaw_when_the_snapshot_is_deleted, 3),
+    SCENARIO(report_a_snapshot_that_ends_before_the_manifests, 2),
     SCENARIO(freeze_nothing_without_a_reader, 3),
     SCENARIO(fail_when_the_pvc_is_deleted, 3),
     SCENARIO(fail_when_no_attempt_succeeds, 2),

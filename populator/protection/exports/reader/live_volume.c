@@ -10,13 +10,15 @@
 #include "exports/reader/volume.h"
 #include "schedules/live_backup.h"
 
+#define ENDED_TEXT "its live WorkloadSnapshot has ended; take another backup"
+
 static const char *find_obstacle(const struct dc_ex_export *x,
                                  const struct dc_ex_volume *volume)
 {
     const enum dc_live_phase phase = dc_get_live_phase(x->snapshot);
 
     if (phase != DC_LIVE_PREPARING && phase != DC_LIVE_READING)
-        return "its live WorkloadSnapshot has ended; take another backup";
+        return ENDED_TEXT;
     if (!volume->observed.exists)
         return "it was deleted or replaced during the live backup; take another backup";
     if (!dc_worker_template(x->view))
@@ -35,6 +37,13 @@ void dc_ex_observe_live_volume(const struct dc_ex_export *x, struct dc_ex_volume
         "seLinuxLevel");
     if (obstacle)
         (void)snprintf(volume->unsupported, sizeof volume->unsupported, "%s", obstacle);
+}
+
+const char *dc_ex_explain_no_live_verdict(const struct dc_ex_export *x)
+{
+    return dc_export_is_live(x->object) && dc_get_live_phase(x->snapshot) == DC_LIVE_NONE
+               ? ENDED_TEXT
+               : NULL;
 }
 
 bool dc_ex_awaits_live_verdict(const struct dc_ex_export *x)

@@ -234,6 +234,8 @@ void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume,
 void dc_ex_observe_live_volume(const struct dc_ex_export *x, struct dc_ex_volume *volume);
 /* Whether the manifests must wait until status.definitions shows how the hooks have ended. */
 bool dc_ex_awaits_live_verdict(const struct dc_ex_export *x);
+/* Returns why that wait cannot end, with the remedy, or NULL. The text is static. */
+const char *dc_ex_explain_no_live_verdict(const struct dc_ex_export *x);
 
 /* Observes the reader pod, once the route is known. */
 void dc_ex_observe_reader(struct dc_view *v, struct dc_ex_volume *volume);

@@ -639,6 +639,7 @@ static struct dc_ex_pushing observe_pushing(struct dc_ex_export *x, const struct
     }
     if (p.is_workload) {
         p.awaits_verdict = dc_ex_awaits_live_verdict(x);
+        p.obstacle = dc_ex_explain_no_live_verdict(x);
         p.needs_prefix =
             s->reservation < (p.all_stored ? PREFIX_FOR_MANIFESTS : PREFIX_FOR_VOLUMES);
         p.missing = json_string_value(

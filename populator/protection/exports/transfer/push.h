@@ -20,10 +20,11 @@ struct dc_ex_pushing {
 
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */
     bool is_workload;
-    bool awaits_verdict; /* See dc_ex_awaits_live_verdict(). */
-    bool needs_prefix;   /* Ownership of the prefix has yet to be confirmed. */
-    bool all_stored;     /* The status shows every volume as uploaded or skipped. */
-    const char *missing; /* A PVC that the backup lacks, or NULL. */
+    bool awaits_verdict;  /* See dc_ex_awaits_live_verdict(). */
+    const char *obstacle; /* Why the manifests can never be stored, or NULL. */
+    bool needs_prefix;    /* Ownership of the prefix has yet to be confirmed. */
+    bool all_stored;      /* The status shows every volume as uploaded or skipped. */
+    const char *missing;  /* A PVC that the backup lacks, or NULL. */
     const char
         *volume_error;  /* Why that PVC could not be read, or NULL if the snapshot lacks it. */
     int64_t complete_s; /* When the manifests were stored, or 0. */

@@ -156,9 +156,13 @@ void dc_ex_plan_cleanup(const struct dc_ex_observed *o, struct dc_ex_plan *ret)
 static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                            bool is_due, struct dc_ex_plan *plan)
 {
-    dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
-                      is_due ? "all volumes are stored; storing their manifests"
-                             : "the volumes are being stored at their destination");
+    if (p->obstacle)
+        dc_ex_plan_report(plan, DC_EX_PENDING, "Unsupported",
+                          "the backup cannot be completed: %s", p->obstacle);
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          is_due ? "all volumes are stored; storing their manifests"
+                                 : "the volumes are being stored at their destination");
     dc_ex_plan_release(o, plan);
     if (plan->action == DC_EX_NO_ACTION && is_due && !dc_ex_waits_for_retry(o, plan) &&
         !waits_for_destination(o, p, plan))
