@@ -258,16 +258,21 @@ static int print_status(const struct backups_store *store, json_t *all, struct d
     json_array_foreach (items, i, item) {
         const char *base =
             json_string_value(json_array_get(json_object_get(item, "builds_on"), 0));
+        const bool is_live =
+            strstr(dc_json_text_or_empty(item, "indications"), DC_INDICATION_LIVE_FILES);
+        const char *problem = dc_json_str(item, "problem");
 
+        if (!problem)
+            problem = is_live ? DC_LIVE_TEXT : "";
         (void)json_array_append_new(
             rows,
             json_pack("[s s o s s s s s]", "", dc_json_str(item, "name"),
                       describe_state(dc_json_str(item, "state"), dc_json_bool(item, "suspect"),
                                      dc_json_bool(item, "encrypted"),
-                                     dc_json_bool(item, "held"), false),
+                                     dc_json_bool(item, "held"), is_live),
                       dc_json_str(item, "time"),
                       dc_size_text((uint64_t)dc_json_int(item, "bytes"), size), "-",
-                      base ? base : "-", dc_json_text_or_empty(item, "problem")));
+                      base ? base : "-", problem));
     }
     format_rows(rows, &out);
     return cli_print_page(&out, err);

@@ -7,6 +7,7 @@
 #include "cli/protect/backups/list_from_status.h"
 
 #include "catalogue/catalogue.h"
+#include "chain/manifests_header.h"
 #include "kube/object.h"
 #include "schedules/snapshot_losses.h"
 
@@ -32,7 +33,7 @@ static json_t *describe_entry(const json_t *export, const json_t *entry)
                                      .losses =
                                          dc_losses_from_json(json_object_get(entry, "losses"))};
 
-    return json_pack("{ss ss ss ss ss sb sb sI so ss? ss? ss? sb sb sO?}", "name",
+    return json_pack("{ss ss ss ss ss sb sb sI so ss? ss? ss? sb sb sO? ss?}", "name",
                      dc_json_text_or_empty(entry, "name"), "schedule",
                      dc_json_text_or_empty(export, "spec.source.name"), "state",
                      dc_backup_state_name(&backup), "time", captured ? captured : stored,
@@ -42,7 +43,8 @@ static json_t *describe_entry(const json_t *export, const json_t *entry)
                      json_pack("[s*]", base), "problem", dc_json_str(entry, "damage"), "key",
                      dc_json_str(entry, "key"), "restored", dc_json_str(entry, "restoreTime"),
                      "suspect", dc_json_bool(entry, "suspect"), "from_status", true, "losses",
-                     json_object_get(entry, "losses"));
+                     json_object_get(entry, "losses"), "indications",
+                     dc_json_bool(entry, "liveFiles") ? DC_INDICATION_LIVE_FILES : NULL);
 }
 
 json_t *backups_list_from_status(const json_t *export, const char *name)
