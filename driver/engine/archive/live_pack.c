@@ -252,7 +252,9 @@ static void pause_before_attempt(struct live_pack *p, unsigned attempt)
     (void)poll(NULL, 0, (int)ms);
 }
 
-/* Opening a file fails while another process holds a write lease, and asks it to release that. */
+/*
+ * Opening a file fails while another process holds a write lease, and asks it to release that.
+ */
 static bool is_file_busy(const struct dc_err *err)
 {
     return tree_walk_is_caused_by_change(err) || err->sys == EWOULDBLOCK;

@@ -176,7 +176,9 @@ static void add_unbound_claims(json_t *status, const json_t *restore, const json
     }
 }
 
-/* A backup does not list its excluded PVCs, but the labels of its claim templates reveal them. */
+/*
+ * A backup does not list its excluded PVCs, but the labels of its claim templates reveal them.
+ */
 static void add_excluded_claims(json_t *status, const json_t *workload)
 {
     const json_t *template, *name;

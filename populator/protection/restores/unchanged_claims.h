@@ -19,8 +19,8 @@ void dc_wr_record_unchanged(json_t *status, const json_t *restore,
                             const struct dc_wr_findings *f);
 
 /*
- * Adds `uncaptured`, an item of the snapshot's status.excludedVolumes, to status.unchanged if it
- * was excluded by its label and no PVC has `name`, its name after the restore.
+ * Adds `uncaptured`, an item of the snapshot's status.excludedVolumes, to status.unchanged if
+ * it was excluded by its label and no PVC has `name`, its name after the restore.
  */
 void dc_wr_record_absent_exclusion(json_t *status, const json_t *uncaptured, const char *name,
                                    const struct dc_wr_findings *f);

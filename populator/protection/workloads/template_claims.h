@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* workloads/template_claims.h - the PVCs that a StatefulSet creates from a volumeClaimTemplate. */
+/*
+ * workloads/template_claims.h - the PVCs that a StatefulSet creates from a volumeClaimTemplate.
+ */
 #pragma once
 #include "base/text/json.h"
 

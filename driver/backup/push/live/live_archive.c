@@ -65,7 +65,10 @@ static int begin_entry(struct dc_live_archive *a, struct dc_err *err)
     a->entry =
         (struct dc_tar_member){a->size, a->size + header, a->size + size, le64toh(e.path_hash)};
     a->cut = dc_tree_cut_rule_apply(&a->rule, &a->entry);
-    /* A full block is sent at once, so an entry that may be discarded must not fill a shared one. */
+    /*
+     * A full block is sent at once, so an entry that may be discarded must not fill a shared
+     * one.
+     */
     if (a->cut == DC_TREE_CUT_NONE && size >= a->rule.block - a->block_len)
         a->cut = DC_TREE_CUT_BEFORE;
     a->state = DC_LIVE_IN_ENTRY;

@@ -5,7 +5,8 @@
  *
  * The boundaries follow export/tar_block_boundaries.h, so a live backup and an ordinary one can
  * be each other's base. In addition, an entry either begins a block or ends before its block is
- * full. Discarding an entry therefore withdraws whole blocks, or only bytes that are still in memory.
+ * full. Discarding an entry therefore withdraws whole blocks, or only bytes that are still in
+ * memory.
  */
 #pragma once
 #include "push/live/frame_reader.h"
