@@ -141,7 +141,8 @@ static bool must_await_burst_end(struct dc_claims *c, struct dc_entry *e,
     uint64_t now_ms = o->now_ms;
 
     /* A spare exists to save this time, and replacing spares must not look like a burst. */
-    if (action->kind == DC_ACT_ADD_FINALIZER && !o->cache.spare && !o->cache.is_cache_pvc) {
+    if (action->kind == DC_ACT_ADD_FINALIZER && !e->awaits_scheduler && !o->cache.spare &&
+        !o->cache.is_cache_pvc) {
         if (e->yield_ms == 0)
             dc_burst_add_arrival(&c->creations, now_ms);
         if (dc_burst_must_wait(&c->creations, now_ms, FINALIZER_DELAY_MS, &e->yield_ms))
@@ -182,12 +183,13 @@ static uint64_t get_cleanup_delay_ms(struct dc_claims *c, struct dc_entry *e,
 static uint64_t get_scheduler_delay_ms(struct dc_entry *e, const struct dc_observed *o,
                                        const struct dc_action *action)
 {
-    if (action->kind != DC_ACT_ADD_FINALIZER || !o->class.wait_for_consumer ||
-        o->claim.selected_node[0] || o->claim.immediate)
-        return 0;
-    if (e->unscheduled_ms == 0)
-        e->unscheduled_ms = o->now_ms;
-    return SCHEDULER_MS - DC_MIN(o->now_ms - e->unscheduled_ms, (uint64_t)SCHEDULER_MS);
+    const bool waits = action->kind == DC_ACT_ADD_FINALIZER && o->class.wait_for_consumer &&
+                       !o->claim.selected_node[0] && !o->claim.immediate;
+
+    if (waits != e->awaits_scheduler)
+        e->yield_ms = waits ? o->now_ms : 0;
+    e->awaits_scheduler = waits;
+    return waits ? SCHEDULER_MS - DC_MIN(o->now_ms - e->yield_ms, (uint64_t)SCHEDULER_MS) : 0;
 }
 
 /* Returns how long to delay the action, or 0. */

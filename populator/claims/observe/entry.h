@@ -44,6 +44,7 @@ struct dc_entry {
     bool import; /* The entry belongs to an Import instead of a PVC. */
     /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
     bool needs_probe_pod;
+    bool awaits_scheduler;  /* `yield_ms` is the start of the wait for a selected node. */
     bool needs_worker_pod;  /* Direct mode has failed, so a worker pod must write the volume. */
     bool avoids_agents;     /* An agent has refused a probe or a fill, for lack of a sandbox. */
     bool awaits_zone;       /* The PV is in a zone that has no ready node. */
@@ -133,10 +134,10 @@ struct dc_entry {
      * referenced it, or 0.
      */
     uint64_t unheld_ms;
-    uint64_t settle_ms;      /* When the PVC began to wait for its final status update, or 0. */
-    uint64_t yield_ms;       /* When the PVC began to wait for the end of a burst, or 0. */
-    uint64_t unscheduled_ms; /* When the PVC was first seen without a selected node, or 0. */
-    uint64_t deleting_ms;    /* When the PVC was first seen terminating, or 0. */
+    uint64_t settle_ms; /* When the PVC began to wait for its final status update, or 0. */
+    uint64_t
+        yield_ms; /* When it began to wait for the scheduler or the end of a burst, or 0. */
+    uint64_t deleting_ms; /* When the PVC was first seen terminating, or 0. */
     /* Since when our attachment has waited for Kubernetes to take it over, or 0. */
     uint64_t offered_ms;
     struct dc_stall stall;

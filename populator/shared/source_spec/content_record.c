@@ -38,9 +38,9 @@ static void add_public_url(struct dc_buf *out, const char *url)
 
 static const char *abbreviate_kind(const json_t *ref)
 {
-    return dc_json_text_is(ref, "kind", "PersistentVolumeClaim")
-               ? "PVC"
-               : dc_json_text_or_empty(ref, "kind");
+    const char *kind = dc_json_str(ref, "kind");
+
+    return !kind || strcmp(kind, "PersistentVolumeClaim") == 0 ? "PVC" : kind;
 }
 
 json_t *dc_describe_clone_version(const json_t *clone)

@@ -68,7 +68,12 @@ TEST(unused_roles_are_not_required)
     assert_true(rights.n > 40);
     for (size_t i = 0; i < rights.n; i++) {
         assert_string_not_equal(rights.item[i].account, "decant-gateway");
-        assert_string_not_equal(rights.item[i].group, "cdi.kubevirt.io");
+        /* Every installation reads DataSources, for the Clones that reference one. */
+        if (strcmp(rights.item[i].group, "cdi.kubevirt.io") == 0) {
+            assert_string_equal(rights.item[i].resource, "datasources");
+            assert_true(strcmp(rights.item[i].verb, "list") == 0 ||
+                        strcmp(rights.item[i].verb, "watch") == 0);
+        }
     }
     cli_permissions_done(&rights);
 }

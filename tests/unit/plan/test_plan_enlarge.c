@@ -45,8 +45,6 @@ static void at_measured(struct dc_observed *o)
     ROW(X, no_quota_for_restore, full, FAILS, o->growth.max_bytes = 1;                 \
         o->claim.is_internal = true)                                                   \
     ROW(X, unknown_quota, full, REST, Pending, "Unavailable", o->growth.max_bytes = 0) \
-    ROW(X, starts_empty, resolve, CREATE_TEMPORARY_PVC, Provisioning, "StartsEmpty",   \
-        o->claim.source_kind = "Clone")                                                \
     ROW(X, starts_empty_later, measured, REST, Pending, "Unavailable",                 \
         o->claim.source_kind = "Clone";                                                \
         o->growth.max_bytes = 0)                                                       \

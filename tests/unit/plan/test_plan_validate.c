@@ -48,7 +48,7 @@ static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigne
     X(announcement_gone, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",          \
       o->claim.has_provisioner_annotation = false)                                             \
     X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")              \
-    X(clone_of_ours, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",              \
+    X(clone_of_ours, resolve, CREATE_TEMPORARY_PVC, Provisioning, "StartsEmpty",               \
       o->claim.source_kind = "Clone")                                                          \
     X(upload, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                     \
       o->claim.source_kind = "Upload")                                                         \
