@@ -129,8 +129,9 @@ stage_beside_agent()
 stage_loaded()
 {
     local program=$1 root=$2 library path
-    for library in "$(dirname "$program")"/../lib/decant/*.so; do
-        [[ ${program##*/} == decant-gateway && -f $library ]] || continue
+    [[ ${program##*/} == decant-gateway ]] || return 0
+    for library in "$(dirname "$program")"/../lib/decant/lib{ssl,crypto}.so; do
+        [[ -f $library ]] || fail "$library is missing, which decant-gateway needs for TLS. Use the bin folder of a whole build"
         install -D -m 755 "$library" "$root/usr/lib/decant/${library##*/}"
         while read -r path; do
             put "$path" "$root"
