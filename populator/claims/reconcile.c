@@ -176,30 +176,10 @@ static uint64_t get_cleanup_delay_ms(struct dc_claims *c, struct dc_entry *e,
     return dc_backlog_defer(&c->backlog, &e->backlog, o->now_ms);
 }
 
-/*
- * A PVC is often created with its pod. If our finalizer conflicts with the scheduler's update
- * of the PVC, the scheduler backs off, and the pod starts more than a second later.
- */
-static uint64_t get_scheduler_delay_ms(struct dc_entry *e, const struct dc_observed *o,
-                                       const struct dc_action *action)
-{
-    const bool waits = action->kind == DC_ACT_ADD_FINALIZER && o->class.wait_for_consumer &&
-                       !o->claim.selected_node[0] && !o->claim.immediate;
-
-    if (waits != e->awaits_scheduler)
-        e->yield_ms = waits ? o->now_ms : 0;
-    e->awaits_scheduler = waits;
-    return waits ? SCHEDULER_MS - DC_MIN(o->now_ms - e->yield_ms, (uint64_t)SCHEDULER_MS) : 0;
-}
-
 /* Returns how long to delay the action, or 0. */
 static uint64_t get_action_delay_ms(struct dc_claims *c, struct dc_entry *e,
                                     const struct dc_observed *o, const struct dc_action *action)
 {
-    const uint64_t scheduler_ms = get_scheduler_delay_ms(e, o, action);
-
-    if (scheduler_ms > 0)
-        return scheduler_ms;
     if (must_await_status_write(c, e, o->now_ms, action))
         return SETTLE_MS;
     return must_await_burst_end(c, e, o, action) ? FINALIZER_DELAY_MS
@@ -248,6 +228,30 @@ static const char *find_storage_rejection(const struct dc_last_action *last,
     return requests_storage && last->refused == kind ? last->refusal : NULL;
 }
 
+/*
+ * A PVC is often created with its pod. If our finalizer conflicts with the scheduler's update
+ * of the PVC, the scheduler backs off, and the pod starts more than a second later. So a new
+ * PVC that only waits for its node is reported at first as if it had the finalizer.
+ */
+static void postpone_finalizer(const struct dc_action_run *run, struct dc_observed *o)
+{
+    struct dc_entry *e = run->entry;
+    const bool waits = !o->claim.finalizer && o->class.wait_for_consumer &&
+                       !o->claim.selected_node[0] && !o->claim.immediate &&
+                       !o->claim.deleting && !o->claim.volume_name[0];
+    struct dc_action next;
+
+    if (waits != e->awaits_scheduler)
+        e->yield_ms = waits ? o->now_ms : 0;
+    e->awaits_scheduler = waits;
+    if (!waits || o->now_ms - e->yield_ms >= SCHEDULER_MS)
+        return;
+    o->claim.finalizer = true;
+    dc_plan_next(o, &next);
+    o->claim.finalizer = next.kind == DC_ACT_REST;
+    dc_wake_in(run->out, e->yield_ms + SCHEDULER_MS - o->now_ms);
+}
+
 /* Adds the facts that depend on other PVCs. A trial run of the plan shows which are needed. */
 static void complete_observation(const struct dc_action_run *run, struct dc_observation *s)
 {
@@ -259,6 +263,7 @@ static void complete_observation(const struct dc_action_run *run, struct dc_obse
     dc_observe_history(run->claims, run->view, s);
     s->observed.claim.is_reported_pending =
         dc_population_phase(run->claims, run->entry->uid) == DC_PHASE_Pending;
+    postpone_finalizer(run, &s->observed);
     dc_plan_next(&s->observed, &next);
     if (dc_plan_needs_quota(&s->observed, &next) &&
         dc_check_front_quota(run->view, s->claim, &s->quota_error) != 0) {
