@@ -65,10 +65,7 @@ static bool is_private(struct dc_view *view, const json_t *volume)
      */
     if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
         return false;
-    return dc_volume_is_private_disk(view, volume) ||
-           dc_volume_is_private(volume, class,
-                                dc_driver_has_private_volumes(
-                                    view, dc_json_text_or_empty(volume, "spec.csi.driver")));
+    return dc_volume_has_private_storage(view, volume);
 }
 
 static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,

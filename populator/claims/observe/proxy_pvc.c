@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/uid_name.h"
 #include "observe/route_record.h"
 #include "runtime/storage/kept_volume.h"
@@ -111,6 +112,11 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
         .has_finalizer = dc_kube_has_finalizer(proxy, DC_CLAIM_FINALIZER),
         .deleting = dc_json_is_deleting(proxy),
         .deleted_for_ms = dc_deleted_for_ms(view, proxy),
+        .retains_volume =
+            !view->config->release &&
+            dc_new_volume_is_retained(view, dc_json_str(proxy, "spec.storageClassName")),
+        .age_ms = (uint64_t)DC_MAX(
+            view->wall_ms - dc_time_ms(proxy, "metadata.creationTimestamp"), (int64_t)0),
     };
 
     if (requester)

@@ -73,6 +73,13 @@ static bool may_get_volume(const struct dc_proxy_facts *f)
            (f->provisioning_has_failed ? LATE_VOLUME_MS : LATE_SHARED_VOLUME_MS);
 }
 
+/* The clone of a Block volume is deleted with its owner, so it cannot wait for its own PV. */
+static bool may_leak_volume(const struct dc_proxy_facts *f)
+{
+    return f->requester == DC_REQUESTER_GONE && f->retains_volume &&
+           !f->provisioning_has_failed && f->age_ms < LATE_VOLUME_MS;
+}
+
 enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
 {
     const bool is_valid = dc_proxy_is_valid(f);
@@ -95,8 +102,9 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
     /* Deleting the proxy would release a volume that is somebody else's. */
     if (f->volume == DC_PROXY_VOLUME_FOREIGN)
         return DC_PROXY_REST;
-    return is_valid && f->volume == DC_PROXY_VOLUME_NONE ? DC_PROXY_AWAIT_VOLUME
-                                                         : DC_PROXY_DELETE;
+    return (is_valid || may_leak_volume(f)) && f->volume == DC_PROXY_VOLUME_NONE
+               ? DC_PROXY_AWAIT_VOLUME
+               : DC_PROXY_DELETE;
 }
 
 struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const char *uid)

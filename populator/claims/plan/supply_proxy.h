@@ -40,6 +40,9 @@ struct dc_proxy_facts {
     bool provisioning_has_failed;
     bool has_finalizer, deleting;
     uint64_t deleted_for_ms;
+    /* A PV that arrives after the proxy's deletion would be retained, and never be freed. */
+    bool retains_volume;
+    uint64_t age_ms;
 };
 
 enum dc_proxy_step {

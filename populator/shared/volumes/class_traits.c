@@ -32,6 +32,15 @@ bool dc_volume_is_private_disk(struct dc_view *view, const json_t *volume)
            dc_volume_is_private(volume, dc_class_of(view, volume), true);
 }
 
+bool dc_volume_has_private_storage(struct dc_view *view, const json_t *volume)
+{
+    const char *driver = dc_json_text_or_empty(volume, "spec.csi.driver");
+
+    return dc_volume_is_private_disk(view, volume) ||
+           dc_volume_is_private(volume, dc_class_of(view, volume),
+                                dc_driver_has_private_volumes(view, driver));
+}
+
 bool dc_volume_is_zeroed(struct dc_view *view, const json_t *volume, const json_t *class)
 {
     return dc_json_text_is(volume, "spec.volumeMode", "Block") &&

@@ -18,6 +18,8 @@
 bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver);
 /* Whether the PV itself shows that it is a disk, and nothing declares it to be shared. */
 bool dc_volume_is_private_disk(struct dc_view *view, const json_t *volume);
+/* Whether the PV is such a disk, or its driver or StorageClass is known to share no storage. */
+bool dc_volume_has_private_storage(struct dc_view *view, const json_t *volume);
 
 /* Returns whether a Block volume that was provisioned without a data source reads as zeros. */
 bool dc_volume_is_zeroed(struct dc_view *view, const json_t *volume, const json_t *class);

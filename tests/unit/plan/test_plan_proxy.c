@@ -35,6 +35,18 @@ TEST(a_proxy_pvc_hands_over_its_volume_and_is_deleted)
     EXPECT(REST, DELETED(0), RELEASED);
 }
 
+#define ORPHAN f.requester = DC_REQUESTER_GONE, RELEASED, f.retains_volume = true
+
+TEST(an_orphan_waits_for_a_volume_that_would_be_retained)
+{
+    EXPECT(AWAIT_VOLUME, ORPHAN, f.age_ms = 59999);
+    EXPECT(DELETE, ORPHAN, f.age_ms = 60000);
+    EXPECT(DELETE, ORPHAN, NEW_VOLUME);
+    EXPECT(DELETE, ORPHAN, f.retains_volume = false);
+    EXPECT(DELETE, ORPHAN, f.provisioning_has_failed = true);
+    EXPECT(DELETE, ORPHAN, f.requester = DC_REQUESTER_SERVED);
+}
+
 TEST(takes_no_volume_that_a_user_could_choose)
 {
     EXPECT(DELETE, NEW_VOLUME, RELEASED, f.has_expected_spec = false);
