@@ -61,6 +61,17 @@ TEST(the_note_says_whether_a_group_snapshot_was_used)
     }
 }
 
+TEST(a_live_snapshot_counts_no_volumes)
+{
+    dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
+    dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
+
+    assert_true(dc_json_put(json_object_get(json_array_get(all, 1), "spec"), "copy",
+                            json_pack("{ss}", "consistency", "Live")));
+    cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
+    assert_non_null(strstr(page.data, "-       -        InProgress\n"));
+}
+
 TEST(warnings_come_first)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);

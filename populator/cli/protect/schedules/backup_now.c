@@ -25,6 +25,7 @@
 #include "kube/object.h"
 #include "schedules/live_backup.h"
 #include "schedules/push_waits.h"
+#include "schedules/pvc_outcome.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
 
@@ -35,6 +36,13 @@
 static const char *get_condition_message(const json_t *object, const char *type)
 {
     return dc_json_text_or_empty(dc_json_condition(object, type), "message");
+}
+
+static bool has_selected_nothing(const json_t *snapshot)
+{
+    return dc_json_text_is(dc_json_condition(snapshot, "Ready"), "reason", "NoVolumes") &&
+           !dc_json_str(snapshot, "spec.source.name") &&
+           json_array_size(dc_json_at(snapshot, "status.excludedVolumes")) == 0;
 }
 
 static enum cli_progress get_snapshot_progress(const json_t *schedule, const char *name,
@@ -49,10 +57,11 @@ static enum cli_progress get_snapshot_progress(const json_t *schedule, const cha
                           is_starting ? get_condition_message(schedule, "Scheduled") : "");
         return is_starting ? CLI_WAITS : CLI_FAILED;
     }
-    const char *missing = dc_snapshot_missing_claim(snapshot);
-    if (dc_json_text_is(snapshot, "status.phase", "Succeeded") && missing) {
-        (void)dc_buf_addf(text, "snapshot %s lacks PVC %s; see its status.excludedVolumes",
-                          name, missing);
+    if (has_selected_nothing(snapshot)) {
+        (void)dc_buf_addf(text,
+                          "there is nothing to back up yet, because schedule %s selects no "
+                          "PVC. Run the command again once it does",
+                          dc_name(schedule));
         return CLI_FAILED;
     }
     /* The exports take over from here. */
@@ -169,11 +178,53 @@ static const json_t *find_blocked_upload(const json_t *exports, const json_t *ex
     return NULL;
 }
 
+static json_t *list_missing_pvcs(const json_t *snapshot)
+{
+    json_t *names = json_array(), *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume)
+        if (dc_snapshot_excludes_claim(volume))
+            (void)json_array_append(names, json_object_get(volume, "name"));
+    return names;
+}
+
+/*
+ * Appends the PVCs that a result lacks, and returns false if there are none. `entry` is a
+ * partial backup from an export's status.snapshots, or NULL to describe the snapshot.
+ */
+static bool describe_missing_pvcs(const json_t *schedule, const json_t *snapshot,
+                                  const json_t *entry, struct dc_buf *text)
+{
+    dc_autojson json_t *names =
+        entry ? json_incref(dc_json_at(entry, "missingVolumes")) : list_missing_pvcs(snapshot);
+    const char *first = json_string_value(json_array_get(names, 0));
+    const json_t *name;
+    size_t i;
+
+    if (!first)
+        return false;
+    (void)dc_buf_addf(text, ". It is partial, and lacks PVC%s",
+                      json_array_size(names) > 1 ? "s" : "");
+    json_array_foreach (names, i, name)
+        (void)dc_buf_addf(text, "%s %s", i > 0 ? "," : "", json_string_value(name));
+    if (dc_json_str(entry, "volumeError"))
+        (void)dc_buf_addf(text, ". PVC %s could not be read: %s", first,
+                          dc_json_str(entry, "volumeError"));
+    if (dc_snapshot_missing_claim(snapshot))
+        (void)dc_buf_adds(text, "; see status.excludedVolumes of the WorkloadSnapshot");
+    /* The label has no effect on a PVC that the schedule lists by name. */
+    if (dc_get_pvc_request(dc_json_at(schedule, "spec.source"), first) != DC_PVC_BY_NAME)
+        (void)dc_buf_adds(text, ". To exclude a PVC from backups, label it " DC_LABEL_EXCLUDE
+                                "=true");
+    return true;
+}
+
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
                                       size_t *n_exports, struct dc_buf *text)
 {
-    const json_t *export;
+    const json_t *export, *partial = NULL;
     const char *left_out = NULL;
     size_t i, stored = 0, found = 0;
 
@@ -200,7 +251,9 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
 
         if (!is_active_export(export, schedule))
             continue;
-        if (entry && json_array_size(json_object_get(entry, "missingVolumes")) == 0) {
+        if (entry) {
+            if (json_array_size(json_object_get(entry, "missingVolumes")) > 0)
+                partial = entry;
             left_out = left_out ? left_out : dc_json_str(entry, "leftOut");
             stored++;
             continue;
@@ -211,13 +264,6 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                 : get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
-        if (dc_json_str(entry, "volumeError")) {
-            (void)dc_buf_addf(
-                text, "backup %s is partial, because PVC %s could not be read: %s", name,
-                json_string_value(json_array_get(json_object_get(entry, "missingVolumes"), 0)),
-                dc_json_str(entry, "volumeError"));
-            return CLI_FAILED;
-        }
         const json_t *upload = find_blocked_upload(exports, export, name);
         const bool is_blocked = upload || has_unusable_destination(export, name);
         const bool is_awaited = will_store(export, snapshot);
@@ -244,6 +290,8 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         (void)dc_buf_adds(text, "; " DC_LIVE_TEXT);
     if (left_out)
         (void)dc_buf_addf(text, ". Left out of %s", left_out);
+    if (all == CLI_DONE && describe_missing_pvcs(schedule, snapshot, partial, text))
+        return CLI_FAILED;
     return all;
 }
 

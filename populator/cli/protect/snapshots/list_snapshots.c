@@ -20,6 +20,7 @@
 #include "cli/common/wait.h"
 #include "runtime/schedule/schedule.h"
 #include "schedules/backup_coverage.h"
+#include "schedules/live_backup.h"
 #include "schedules/snapshot_losses.h"
 #include "shared/volumes/upgrade_exception.h"
 
@@ -334,8 +335,9 @@ void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
         (void)json_array_append_new(
             rows, json_pack("[s s s s o o o]", s.ns, s.name, source.data ? source.data : "",
                             s.age_s < 0 ? "-" : cli_age_text(s.age_s, age),
-                            s.is_schedule ? json_string("-")
-                                          : json_sprintf("%zu/%zu", s.ready, s.volumes),
+                            s.is_schedule || dc_snapshot_is_live(object)
+                                ? json_string("-")
+                                : json_sprintf("%zu/%zu", s.ready, s.volumes),
                             json_string(get_state_name(&s)),
                             s.is_schedule ? describe_schedule(object, exports, &s, now_ms)
                                           : describe_snapshot(object, &s)));
