@@ -42,12 +42,14 @@ static void build_volume(const json_t *facts, struct dc_ex_memory *m, struct dc_
             .furthest_bytes = 20};
     *v = (struct dc_ex_volume){
         .memory = m,
+        .live_uid = dc_json_str(facts, "live"),
         .delay = NUMBER("attaching") ? DC_EX_SLOW_ATTACH
                  : IS("blocked")     ? DC_EX_BLOCKED
                                      : DC_EX_NO_DELAY,
         .observed = {.now_s = 20000,
                      .node = "",
                      .obstacle = TEXT("obstacle"),
+                     .failure = TEXT("failure"),
                      .exists = IS("exists"),
                      .has_own_copy = IS("exists") && !IS("foreign"),
                      .copy_is_late = IS("late"),
@@ -125,6 +127,10 @@ static const struct scene_case only_a_lasting_failure_of_the_volume_makes_a_back
      NEW "a.exists=false a.obstacle=Unsupported b.stored=20000", "skipped: current"},
     {"the StorageClass was deleted too late to matter", NEW "a.obstacle=Unsupported",
      "wake=20900"},
+    {"a live backup cannot read it", NEW "a.live=u a.failure=Unsupported b.stored=20000",
+     "skipped: current delete"},
+    {"a live backup retries other errors", NEW "a.live=u a.failure=DeviceError", "wake=20900"},
+    {"another agent may support its snapshot", NEW "a.failure=Unsupported", "wake=20900"},
     {"the snapshot is gone", NEW "a.exists=false a.obstacle=SourceNotFound", "wake=20900"},
     {"it fails at the same place", "c.running=true a.read=20", "deferred read=20/20"},
     {"it fails earlier", "c.running=true a.read=15", "deferred read=15/20"},

@@ -66,9 +66,16 @@ static bool has_progressed(const struct dc_ex_volume *volume)
            (volume->observed.exists && strcmp(volume->plan.reason, "Copying") == 0);
 }
 
-/* Whether the snapshot cannot be restored at all, so that there is nothing to retry. */
-static bool is_unsupported(const struct dc_ex_observed *o)
+/*
+ * Whether there is nothing to retry: the snapshot cannot be restored at all, or the reader pod
+ * of a live backup has refused the volume.
+ */
+static bool is_unsupported(const struct dc_ex_volume *volume)
 {
+    const struct dc_ex_observed *o = &volume->observed;
+
+    if (volume->live_uid && strcmp(o->failure, "Unsupported") == 0)
+        return true;
     return !o->exists && strcmp(o->obstacle, "Unsupported") == 0;
 }
 
@@ -76,7 +83,7 @@ static int64_t get_failure_timeout(const struct dc_ex_volume *volume, bool block
 {
     /* The first two states begin only after hours. */
     if (volume->delay == DC_EX_SLOW_ATTACH || volume->observed.copy_is_late ||
-        is_unsupported(&volume->observed))
+        is_unsupported(volume))
         return 0;
     return blocks_others ? BLOCKING_S : FAILING_S;
 }
@@ -161,7 +168,7 @@ static void decide_about_volume(struct dc_ex_volume *volume, const struct outloo
     const int64_t last_chance_s = all->last_stored_s + LAST_CHANCE_S;
 
     if (!all->has_hope && all->last_stored_s > 0) {
-        if (t->last_s >= last_chance_s || is_unsupported(o)) {
+        if (t->last_s >= last_chance_s || is_unsupported(volume)) {
             skip_volume(volume);
             return;
         }
