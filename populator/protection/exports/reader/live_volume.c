@@ -10,7 +10,18 @@
 #include "exports/reader/volume.h"
 #include "schedules/live_backup.h"
 
-#define ENDED_TEXT "its live WorkloadSnapshot has ended; take another backup"
+/* After a failure, another backup helps only once the cause is fixed. */
+static const char *explain_end(const struct dc_ex_export *x)
+{
+    /* x->snapshot is NULL once the snapshot has failed. */
+    const json_t *snapshot = dc_view_get(x->view, DC_KUBE_WORKLOADSNAPSHOT,
+                                         dc_namespace(x->object), dc_ex_source_name(x->object));
+
+    return dc_json_text_is(snapshot, "status.phase", "Failed")
+               ? "its live WorkloadSnapshot has failed; see the Ready condition of that "
+                 "snapshot for the cause"
+               : "its live WorkloadSnapshot has ended; take another backup";
+}
 
 static const char *find_obstacle(const struct dc_ex_export *x,
                                  const struct dc_ex_volume *volume)
@@ -18,9 +29,9 @@ static const char *find_obstacle(const struct dc_ex_export *x,
     const enum dc_live_phase phase = dc_get_live_phase(x->snapshot);
 
     if (phase != DC_LIVE_PREPARING && phase != DC_LIVE_READING)
-        return ENDED_TEXT;
+        return explain_end(x);
     if (!volume->observed.exists)
-        return "it was deleted or replaced during the live backup; take another backup";
+        return "it was deleted or replaced during the live backup";
     if (!dc_worker_template(x->view))
         return "a live backup needs the PodTemplate " DC_WORKER_TEMPLATE
                ", which an administrator has to install";
@@ -42,7 +53,7 @@ void dc_ex_observe_live_volume(const struct dc_ex_export *x, struct dc_ex_volume
 const char *dc_ex_explain_no_live_verdict(const struct dc_ex_export *x)
 {
     return dc_export_is_live(x->object) && dc_get_live_phase(x->snapshot) == DC_LIVE_NONE
-               ? ENDED_TEXT
+               ? explain_end(x)
                : NULL;
 }
 
