@@ -5,6 +5,7 @@
  */
 #include "claims/controller.h"
 #include "exports/controller.h"
+#include "schedules/scheduled_snapshot.h"
 #include "sim/exports_fixture.h"
 #include "sim/neighbours/guests.h"
 #include "sim/neighbours/readers.h"
@@ -225,6 +226,23 @@ static void thaw_when_the_snapshot_is_deleted(void)
     await_release();
     assert_int_equal(count_backups(world.export), 0);
     sim_bucket_is.push_ms = 5 * SIM_SECOND;
+    const json_t *next = request_backup();
+
+    /* The export abandons the deleted snapshot, which must not count for the next one. */
+    sim_await(dc_json_at(sim_latest(world.export), "status.givenUp"));
+    sim_require_if_calm(dc_scheduled_is_awaited(sim_latest(world.export), sim_latest(next)));
+    (void)await_backup(next);
+}
+
+static void back_up_after_the_latest_snapshot_is_deleted(void)
+{
+    set_up("");
+    sim_allow_faults(false);
+    const json_t *snapshot = request_backup();
+
+    (void)await_backup(snapshot);
+    delete_and_await(snapshot);
+    sim_allow_faults(true);
     (void)await_backup(request_backup());
 }
 
@@ -269,6 +287,7 @@ static void fail_when_the_pvc_is_deleted(void)
     delete_and_await(world.pod);
     delete_and_await(world.claim);
     expect_failure(snapshot, "BackupFailed", "deleted or replaced");
+    sim_await(export_says(world.export, "its live WorkloadSnapshot has failed"));
 }
 
 static void fail_when_no_attempt_succeeds(void)
@@ -330,6 +349,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(let_the_pod_move, 3),
     SCENARIO(store_in_two_buckets, 3),
     SCENARIO(thaw_when_the_snapshot_is_deleted, 3),
+    SCENARIO(back_up_after_the_latest_snapshot_is_deleted, 2),
     SCENARIO(report_a_snapshot_that_ends_before_the_manifests, 2),
     SCENARIO(freeze_nothing_without_a_reader, 3),
     SCENARIO(fail_when_the_pvc_is_deleted, 3),

@@ -107,15 +107,42 @@ json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name)
     return dc_assemble_object(DC_KUBE_WORKLOADSNAPSHOT, metadata, dc_steal(spec));
 }
 
+/* `place` is a {uid, number} as in status.schedule. Returns 0 if it is another schedule's. */
+static json_int_t get_number(const json_t *schedule, const json_t *place)
+{
+    return dc_json_text_is(place, "uid", dc_uid(schedule)) ? dc_json_int(place, "number") : 0;
+}
+
+/*
+ * Exports remember the numbers of deleted snapshots, and would take a new snapshot with such a
+ * number for one that they have stored or abandoned.
+ */
+static json_int_t choose_number(struct dc_view *v, const json_t *schedule,
+                                const json_t *members)
+{
+    const json_t *exports = dc_ws_list_exports_of(v, dc_namespace(schedule), dc_name(schedule));
+    const json_t *last = json_array_get(members, json_array_size(members) - 1);
+    json_int_t used = dc_json_int(last, "status.schedule.number");
+    const json_t *export, *backup;
+    size_t i, j;
+
+    json_array_foreach (exports, i, export) {
+        used = DC_MAX(used, get_number(schedule, dc_json_at(export, "status.givenUp")));
+        used =
+            DC_MAX(used, get_number(schedule, dc_json_at(export, "status.storing.schedule")));
+        json_array_foreach (dc_json_at(export, "status.snapshots"), j, backup)
+            used = DC_MAX(used, get_number(schedule, dc_json_at(backup, "schedule")));
+    }
+    return used + 1;
+}
+
 /*
  * Records the schedule in the snapshot's status.schedule. The snapshot's own reconciler may be
  * writing its initial status at the same time.
  */
-static void record_membership(const json_t *schedule, const json_t *members,
-                              const json_t *snapshot, struct dc_outcome *out)
+static void record_membership(const json_t *schedule, json_int_t number, const json_t *snapshot,
+                              struct dc_outcome *out)
 {
-    const json_t *last = json_array_get(members, json_array_size(members) - 1);
-    const json_int_t number = dc_json_int(last, "status.schedule.number") + 1;
     const bool has_status = json_object_get(snapshot, "status") != NULL;
     const struct dc_kube_request request = {
         .verb = DC_KUBE_JSON_PATCH,
@@ -403,8 +430,8 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
         dc_create(out, DC_KUBE_WORKLOADSNAPSHOT,
                   dc_ws_build_scheduled_snapshot(schedule, m->starting));
     else if (plan->action == DC_WS_SCHEDULE_MARK)
-        record_membership(schedule, members, get_snapshot_by_name(v, schedule, m->starting),
-                          out);
+        record_membership(schedule, choose_number(v, schedule, members),
+                          get_snapshot_by_name(v, schedule, m->starting), out);
     else if (plan->action == DC_WS_SCHEDULE_REMOVE)
         dc_ws_delete_member(out, schedule, plan->victim->object);
     else if (plan->wake_s != DC_SCHEDULE_NEVER)
