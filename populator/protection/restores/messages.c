@@ -94,11 +94,17 @@ void dc_wr_report_api_error(const struct dc_wr_observed *o, struct dc_wr_plan *p
 {
     if (!o->memory->refusal[0])
         return;
-    /* The refusal comes last, because it may end with a command. */
+    /* A refusal may end with a command, so only one from a quota is followed by more text. */
     dc_wr_report(
         p, NULL, "%s %s",
         o->memory->verdict != DC_WR_UNTRIED ? ". The restore waits until this is solved:" : ";",
         o->memory->refusal);
+    /* Not our text: the API server's quota plugin has no reason of its own. */
+    if (strstr(o->memory->refusal, "exceeded quota") && !o->is_move && o->n_volumes > 1 &&
+        count_copied(o) < o->n_volumes)
+        dc_wr_report(p, NULL,
+                     ". Raise the quota, or delete this restore and restore fewer PVCs at a "
+                     "time with --pvc (spec.claimNames)");
 }
 
 void dc_wr_report_group(const struct dc_wr_observed *o, struct dc_wr_plan *p)

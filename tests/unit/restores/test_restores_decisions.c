@@ -83,7 +83,8 @@ static struct dc_wr_memory make_memory(const char *facts)
                              .is_overdue = IS("overdue"),
                              .stops = IS("restarted") ? DC_WR_STOPS_MAX : 0};
 
-    (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
+    (void)snprintf(m.refusal, sizeof m.refusal, "%s",
+                   IS("exceeded") ? "exceeded quota" : TEXT("error"));
     (void)snprintf(m.undo_refusal, sizeof m.undo_refusal, "%s", TEXT("undo-refused"));
     return m;
 }
@@ -260,6 +261,12 @@ TEST(copying_begins_after_a_dry_run)
         {"n", "", "Copying try polls", "^0 of 1 volumes are copied"},
         {"n", "error", "Copying try polls", "copied; error"},
         {"n", "denied error", "Copying try polls", "until this is solved: error"},
+        {"nn", "denied exceeded", "Copying try polls",
+         "at a time with --pvc (spec.claimNames)"},
+        {"nn", "denied error", "Copying try polls", "solved: error"},
+        {"n", "denied exceeded", "Copying try polls", "exceeded quota"},
+        {"cc", "denied exceeded", "Copying try", "exceeded quota"},
+        {"nn", "move exceeded", "Copying try polls", "exceeded quota"},
         {"n", "passed extra", "Copying step polls", "left unchanged: extra"},
         {"n", "no-revision", "Copying revisions", "copied"},
         {"pk", "", "Copying step polls", "^1 of 2 volumes are copied"},
