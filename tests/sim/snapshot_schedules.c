@@ -143,6 +143,18 @@ void schedule_is_checked_at_once(void)
     (void)sim_create_filled_claim(NS, "data", "v1");
     sim_await(has_reason(schedule, "OnSchedule"));
     assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 0);
+
+    /* A PVC that cannot be captured gives only a warning, because the other one can. */
+    (void)sim_create(
+        "{kind: PersistentVolume, metadata: {name: share}, spec: {capacity: {storage: 1Gi}, "
+        "accessModes: [ReadWriteMany], storageClassName: local, hostPath: {path: "
+        "/data}}}\n---\n"
+        "{kind: PersistentVolumeClaim, metadata: {namespace: " NS ", name: share}, spec: {"
+        "volumeName: share, accessModes: [ReadWriteMany], storageClassName: local, "
+        "resources: {requests: {storage: 1Gi}}}}");
+    const json_t *partial = take_snapshot("all", OF_ALL, "schedule: '@yearly'");
+
+    sim_await(has_reason(partial, "Incomplete") && has_message(partial, "will lack PVC share"));
 }
 
 static void make_storage_lossy(void)

@@ -458,6 +458,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     const bool is_untried = o.n_taken == 0 && o.starting == DC_WS_STARTING_NONE &&
                             !o.requested && !o.suspended && !o.is_empty;
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
+    o.warning =
+        is_untried && m->check.has_result && m->check.warning[0] ? m->check.warning : NULL;
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
     if (skips_past_runs) {

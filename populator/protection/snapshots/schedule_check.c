@@ -20,11 +20,14 @@
 #define RETRY_MS      3000u
 #define DOUBLINGS_MAX 7u
 
-static void refuse_exclusion(const json_t *status, struct dc_ws_refusal *ret)
+/* A PVC that cannot be captured is no reason to refuse, because the others are still stored. */
+static void check_exclusions(const json_t *status, struct dc_ws_check *check,
+                             struct dc_ws_refusal *ret)
 {
     const json_t *volume;
     size_t i;
 
+    check->warning[0] = '\0';
     json_array_foreach (json_object_get(status, "excludedVolumes"), i, volume) {
         const enum dc_pvc_outcome outcome = dc_get_recorded_outcome(volume);
 
@@ -32,9 +35,10 @@ static void refuse_exclusion(const json_t *status, struct dc_ws_refusal *ret)
         if (outcome == DC_PVC_NO_DATA || dc_json_text_is(volume, "reason", DC_PVC_NOT_READY)) {
             ret->reason = ret->reason ? ret->reason : DC_PVC_NOT_READY;
         } else if (outcome == DC_PVC_MISSING) {
-            (void)dc_ws_refuse(ret, "Incomplete", "snapshots will lack PVC %s: %s",
-                               dc_json_text_or_empty(volume, "name"),
-                               dc_json_text_or_empty(volume, "message"));
+            (void)snprintf(check->warning, sizeof check->warning,
+                           "snapshots will lack PVC %s: %s",
+                           dc_json_text_or_empty(volume, "name"),
+                           dc_json_text_or_empty(volume, "message"));
         }
     }
 }
@@ -87,11 +91,13 @@ bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_w
         if (out->n_requests > 0)
             return true;
         dc_autojson json_t *status = dc_steal(out->status);
-        refuse_exclusion(status, &refusal);
+        check_exclusions(status, check, &refusal);
         if (!refusal.reason && ask_about_hooks(v, schedule, status, &check->hooks, out))
             return true;
         check->has_passed = status && !refusal.reason;
     }
+    /* Keep checking, so that the warning ends when its cause does. */
+    check->has_passed = check->has_passed && !check->warning[0];
     check->has_result = check->has_passed || check->tries > 1;
     /*
      * The workload may be applied a moment after its schedule, and its PVCs take time to bind.

@@ -17,6 +17,7 @@ struct dc_ws_check {
     unsigned tries;
     uint64_t due_ms;
     char problem[DC_WS_TEXT_SIZE]; /* "" if no problem is known. */
+    char warning[DC_WS_TEXT_SIZE]; /* Describes a PVC that snapshots will lack, or is "". */
     unsigned losses;               /* The losses that are the problem, if any. */
     int64_t generation;            /* The generation of the schedule that was checked. */
 };

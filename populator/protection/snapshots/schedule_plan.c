@@ -91,6 +91,8 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct schedu
                           "the namespace has no data to back up yet, so runs are skipped");
     else if (o->obstacle)
         dc_plan_condition(&p->condition, false, "CannotSnapshot", "%s", o->obstacle);
+    else if (o->warning)
+        dc_plan_condition(&p->condition, false, "Incomplete", "%s", o->warning);
     else if (s->n_unready >= UNREADY_MAX)
         dc_plan_condition(
             &p->condition, false, "Stalled",

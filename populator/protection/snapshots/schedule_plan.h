@@ -36,7 +36,8 @@ struct dc_ws_scheduled {
     int64_t deadline_s; /* How long a snapshot may take. */
     struct dc_schedule schedule;
     const char *problem;  /* Why the schedule is invalid, or "". */
-    const char *obstacle; /* Why the first snapshot would fail or be incomplete, or NULL. */
+    const char *obstacle; /* Why the first snapshot would fail, or NULL. */
+    const char *warning;  /* Why it would lack a PVC, or NULL. */
     bool suspended;
     bool is_empty; /* The source is a namespace that has never had anything to back up. */
     const struct dc_ws_member *taken;

@@ -341,12 +341,13 @@ TEST(suspending_abandons_only_a_rejected_scheduled_snapshot)
 TEST(the_condition_explains_what_is_kept)
 {
     static const struct {
-        const char *taken, *obstacle, *undeleted;
+        const char *taken, *obstacle, *warning, *undeleted;
         int64_t ttl_s;
         bool is_good;
         const char *message;
     } rows[] = {
         {"", .obstacle = "no class", .message = "no class"},
+        {"", .warning = "lacks a", .message = "lacks a"},
         {"", .is_good = true, .message = "no snapshot was due yet"},
         {"g1 s2", .is_good = true,
          .message = "the latest snapshot is 2; 1 is the last copy of PVC b, and is kept until "
@@ -370,6 +371,7 @@ TEST(the_condition_explains_what_is_kept)
 
         o.keep.last = 1;
         o.obstacle = rows[i].obstacle;
+        o.warning = rows[i].warning;
         o.undeleted = rows[i].undeleted;
         o.why_undeleted = "denied";
         taken[0].volumes = sized;

@@ -671,14 +671,22 @@ static const json_t *find_blocking_condition(const struct schedule *c, const jso
     return !stalled && dc_json_text_is(busy, "reason", "SecretNotFound") ? busy : stalled;
 }
 
-static void warn_about_earlier_run(struct schedule *c, const json_t *object)
+/* Warn about an earlier run, or about a PVC that a new schedule cannot capture. */
+static void warn_about_runs(struct schedule *c, const json_t *object)
 {
+    const struct cli_settings *o = c->session->settings;
     const json_t *stalled = dc_json_condition(object, "Stalled");
 
-    if (c->has_warned || !c->session->settings->cron || !is_about_earlier_run(stalled))
+    if (c->has_warned || (!o->cron && !c->created[0]) || !is_about_earlier_run(stalled))
         return;
     c->has_warned = true;
     cli_notify(c->session, "warning: %s", dc_json_text_or_empty(stalled, "message"));
+    if (!c->created[0] || !o->url || !dc_json_text_is(stalled, "reason", "Incomplete"))
+        return;
+    cli_notify(c->session, "the other PVCs are stored, and the backups are partial%s",
+               !o->live && cli_check_live_source(o->object, &(struct dc_err){0}) == 0
+                   ? ". Backups with --live read Filesystem PVCs without snapshots or copies"
+                   : "");
 }
 
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -700,7 +708,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             report_failure(c, i, object, stalled, err);
             return CLI_FAILED;
         }
-        warn_about_earlier_run(c, object);
+        warn_about_runs(c, object);
         if (!busy &&
             (dc_json_bool(object, "status.checkingSource") ||
              dc_json_text_is(dc_json_condition(object, "Intact"), "reason", "NotRead"))) {
