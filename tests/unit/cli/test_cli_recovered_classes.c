@@ -6,6 +6,7 @@
 #include "lib/test.h"
 #include "runtime/move_names.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 #define SOURCE "spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import','name':'i'} "
 #define K3S                                                                             \
@@ -48,6 +49,34 @@ static const struct scene_case classes_work_in_the_new_cluster[] = {
 };
 
 SCENE_TEST(classes_work_in_the_new_cluster, K3S, choose_classes);
+
+static void check_many_writers(struct scene *s)
+{
+    dc_autojson json_t *classes = scene_list(s, DC_KUBE_STORAGECLASS);
+    dc_autojson json_t *drivers = scene_list(s, DC_KUBE_CSIDRIVER);
+    struct dc_err err = {0};
+    const int rc = backups_check_many_writers(scene_get(s, "d"), classes, drivers, &err);
+
+    scene_add(s, true, "%s", rc == 0 ? "accepted" : "refused");
+}
+
+#define EBS      "d.spec.storageClassName=fast fast.provisioner=ebs.csi.aws.com "
+#define ONLY_RWO "@" DC_ANNOTATION_ACCESS_MODES "=RWO "
+
+static const struct scene_case a_class_without_read_write_many_is_refused[] = {
+    {"unknown storage", "d.spec.storageClassName=fast", "accepted"},
+    {"local-path may be shared", "local.provisioner=rancher.io/local-path", "accepted"},
+    {"a file system on a disk", EBS, "refused"},
+    {"a Block volume on that disk", EBS "d.spec.volumeMode=Block", "accepted"},
+    {"the default class declares its modes", "local" ONLY_RWO, "refused"},
+    {"the class behind a wrapper does",
+     "d.spec.storageClassName=local-decant local-decant.parameters.storageClassName=fast "
+     "fast" ONLY_RWO,
+     "refused"},
+    {"its CSIDriver does", "local.provisioner=x x.kind=CSIDriver x" ONLY_RWO, "refused"},
+};
+
+SCENE_TEST(a_class_without_read_write_many_is_refused, K3S PVC, check_many_writers);
 
 #define ORIGINAL(more) "d@" DC_ANNOTATION_ORIGINAL "='{\\'storageClassName\\':" more "}' "
 #define TEMPLATE                                                                               \

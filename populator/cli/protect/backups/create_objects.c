@@ -329,6 +329,21 @@ static int report_conflicts(struct creation *c, struct dc_err *err)
                    c->ns, c->objects->backup, c->session.kubectl_options);
 }
 
+static int check_claim_class(struct creation *c, const json_t *claim, const json_t *classes,
+                             struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_CSIDRIVER};
+    dc_autojson json_t *drivers = NULL;
+
+    if (backups_check_class(claim, classes, err) != 0)
+        return -1;
+    if (!dc_json_strings_contain(dc_json_at(claim, "spec.accessModes"), "ReadWriteMany"))
+        return 0;
+    if (list_objects(c, &list, &drivers, err) != 0)
+        return -1;
+    return backups_check_many_writers(claim, classes, drivers, err);
+}
+
 static int check_cluster(struct creation *c, struct dc_err *err)
 {
     const json_t *vm = dc_json_find(c->objects->documents, "kind", "VirtualMachine");
@@ -354,7 +369,7 @@ static int check_cluster(struct creation *c, struct dc_err *err)
     if (c->conflicts > 0)
         return report_conflicts(c, err);
     json_array_foreach (classes ? c->missing : NULL, i, object)
-        if (is_claim_with_data(c, object) && backups_check_class(object, classes, err) != 0)
+        if (is_claim_with_data(c, object) && check_claim_class(c, object, classes, err) != 0)
             return -1;
     return 0;
 }

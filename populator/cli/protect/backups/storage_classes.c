@@ -19,6 +19,7 @@
 #include "kube/object.h"
 #include "restores/moved_fields.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 #define CLASS "storageClassName"
 
@@ -232,4 +233,38 @@ int backups_check_class(const json_t *claim, const json_t *classes, struct dc_er
         "the cluster has no %sStorageClass%s%.100s; set --storage-class to one of: %s",
         wanted ? "" : "default ", wanted ? " " : "", wanted ? wanted : "",
         names.len > 0 ? names.data : "(it has none)");
+}
+
+#define CHOOSE_ANOTHER                                                                        \
+    "Choose another with --storage-class NAME, or with --storage-class OLD=NEW for the PVCs " \
+    "of one StorageClass"
+
+int backups_check_many_writers(const json_t *claim, const json_t *classes,
+                               const json_t *csi_drivers, struct dc_err *err)
+{
+    const char *name = dc_json_str(claim, "spec." CLASS);
+    const json_t *class = name ? dc_json_find(classes, "metadata.name", name)
+                               : dc_default_class(classes, DC_ANNOTATION_DEFAULT_CLASS);
+    const char *real = dc_get_real_class_name(class);
+
+    if (real)
+        class = dc_json_find(classes, "metadata.name", real);
+    const struct dc_storage_traits traits = dc_class_traits(class, csi_drivers);
+    const unsigned modes = dc_json_text_is(claim, "spec.volumeMode", "Block")
+                               ? traits.block_modes
+                               : traits.filesystem_modes;
+
+    if (modes != 0 && !(modes & DC_RWX))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "PVC %s needs ReadWriteMany, which StorageClass %s does not "
+                       "support. " CHOOSE_ANOTHER,
+                       dc_name(claim), dc_name(class));
+    /* Whether local-path has a shared file system shows only in its own ConfigMap. */
+    if (modes == 0 && dc_json_text_is(class, "provisioner", "rancher.io/local-path"))
+        copy_print_line(stderr,
+                        "decant backups recover: warning: PVC %s needs ReadWriteMany, which "
+                        "StorageClass %s supports only with sharedFileSystemPath. Without "
+                        "that, the PVC stays Pending, and you must delete it. " CHOOSE_ANOTHER,
+                        dc_name(claim), dc_name(class));
+    return 0;
 }

@@ -25,3 +25,10 @@ int backups_choose_classes(const struct dc_opt_list *given, const json_t *classe
  * corrected once the PVC exists.
  */
 int backups_check_class(const json_t *claim, const json_t *classes, struct dc_err *err);
+
+/*
+ * For a ReadWriteMany PVC, fail with DC_UNSUPPORTED if its StorageClass is known to lack that
+ * mode, and print a warning if it usually does. `csi_drivers` may be NULL.
+ */
+int backups_check_many_writers(const json_t *claim, const json_t *classes,
+                               const json_t *csi_drivers, struct dc_err *err);
