@@ -5,6 +5,8 @@
  */
 #include "cli/commands.h"
 
+#include <string.h>
+
 #include "base/num.h"
 #include "base/system/required_memory.h"
 #include "base/time/clock.h"
@@ -71,15 +73,27 @@ static json_t *make_note(const struct dc_coverage *c, bool was_recreated)
         was_recreated ? "it was restored, moved or recreated after the last backup" : "");
 }
 
+/* A row shows the export of the last backup. The note adds the one that the state is about. */
+static json_t *add_deciding_export(const struct dc_coverage *c, json_t *note)
+{
+    if (!c->export || !c->backup_export || strcmp(c->export, c->backup_export) == 0)
+        return note;
+    dc_autojson json_t *rest = note;
+
+    return json_sprintf("its state is that of VolumeExport %s%s%s", c->export,
+                        json_string_length(rest) > 0 ? "; " : "", json_string_value(rest));
+}
+
 static json_t *make_row(const json_t *claim, const struct dc_coverage *c, int64_t now_s)
 {
     const bool was_recreated = c->state == DC_COVERAGE_UNPROTECTED && c->has_earlier_backups;
+    const char *export = c->backup_export ? c->backup_export : c->export;
 
     return json_pack(
         "[sssooso]", dc_namespace(claim), dc_name(claim), dc_coverage_name(c->state),
         was_recreated ? json_string("outdated") : format_age(c->capture_s, now_s, ""),
         format_age(c->drill_s, now_s, c->is_drill_overdue ? " (overdue)" : ""),
-        c->export ? c->export : "-", make_note(c, was_recreated));
+        export ? export : "-", add_deciding_export(c, make_note(c, was_recreated)));
 }
 
 static int print_table(const struct report *r, const char *ns, struct dc_err *err)

@@ -181,6 +181,7 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
         if (!dc_json_bool(backup, "damaged") && !json_object_get(backup, "losses") &&
             dc_time_s(backup, "completionTime") > c.backup_s) {
             c.backup = dc_json_str(backup, "name");
+            c.backup_export = export;
             c.has_live_files = dc_json_bool(backup, "live");
             c.capture_s = dc_json_int(backup, "captured");
             c.backup_s = dc_time_s(backup, "completionTime");
@@ -188,6 +189,9 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
         if (dc_json_int(backup, "drill") > created_s)
             c.drill_s = DC_MAX(c.drill_s, dc_json_int(backup, "drill"));
     }
+    /* All of its exports have this state, so report the one with the latest backup. */
+    if (c.state == DC_COVERAGE_UNSCHEDULED)
+        c.export = c.backup_export;
     if (c.deadline_s == 0 && dc_pvc_is_excluded_as(claim, DC_PVC_LABELLED))
         c.state = DC_COVERAGE_EXCLUDED;
     else if (dc_judge_pvc(&(struct dc_pvc_facts){.claim = claim, .had_data = backups != NULL})

@@ -29,9 +29,10 @@ struct dc_coverage {
     const char *read_error; /* Why that export cannot read its bucket. */
     unsigned losses;        /* Those of that export's latest backup; see chain/losses.h. */
     int64_t deadline_s;
-    const char *backup; /* The latest backup that is neither damaged nor degraded. */
-    int64_t capture_s;  /* When its data was captured. */
-    int64_t backup_s;   /* When its upload finished. */
+    const char *backup;        /* The latest backup that is neither damaged nor degraded. */
+    const char *backup_export; /* The VolumeExport that stored it. */
+    int64_t capture_s;         /* When its data was captured. */
+    int64_t backup_s;          /* When its upload finished. */
     int64_t drill_s;
     bool has_live_files; /* That backup has the indication LiveFiles. */
     bool is_drill_overdue;
