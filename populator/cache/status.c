@@ -13,6 +13,7 @@
 #include "runtime/process/runtime.h"
 #include "runtime/query_names.h"
 #include "runtime/storage/cache_annotations.h"
+#include "runtime/storage/data_sources.h"
 #include "shared/volumes/cache_pvc.h"
 #include "shared/volumes/clone_origin.h"
 
@@ -184,7 +185,14 @@ static json_t *describe_published_cache(struct dc_view *view, const json_t *data
     dc_cache_observe(view, source, &s);
     const struct cache_summary sum = summarize_cache(view, &s);
     json_t *cache = build_cache_status(clone, &sum);
+    struct dc_ds_observation seen;
+    struct dc_ds_plan plan;
 
+    /* Clones wait for a missing version, even if it is still cached. */
+    dc_ds_observe(view, datasource, &seen);
+    dc_ds_plan_next(&seen.observed, &plan);
+    if (!seen.observed.origin.exists && dc_json_text_is(cache, "state", "Ready"))
+        (void)json_object_update_new(cache, build_state_fields("NotReady", plan.message));
     (void)dc_json_put(cache, "name", json_string(dc_name(datasource)));
     return cache;
 }

@@ -220,12 +220,26 @@ static char *format_rollback(const struct cli_publication *p, const char *previo
                         p->name, options, value);
 }
 
+/* `previous` is the result of format_version(). Returns false if that cannot be checked. */
+static bool is_version_deleted(struct cli_publication *p, const char *previous)
+{
+    dc_autojson json_t *object = NULL;
+    struct dc_kube_ref ref;
+
+    if (parse_version(previous, &ref, &(struct dc_err){0}) != 0)
+        return false;
+    return cli_get(&p->session, ref.kind, ref.name, &object, &(struct dc_err){0}) ==
+               DC_KUBE_NOT_FOUND ||
+           dc_json_is_deleting(object);
+}
+
 int cli_report_publication(struct cli_publication *p, struct dc_err *err)
 {
     dc_autofree char *version = format_version(p->result),
                      *previous = format_version(p->previous);
     const bool has_changed = version && previous && strcmp(version, previous) != 0;
-    dc_autofree char *rollback = has_changed ? format_rollback(p, previous) : NULL;
+    dc_autofree char *rollback =
+        has_changed && !is_version_deleted(p, previous) ? format_rollback(p, previous) : NULL;
     dc_autofree char *message =
         version ? dc_xasprintf("DataSource %s publishes %s", p->name, version)
                 : dc_xasprintf("DataSource %s has no version yet", p->name);

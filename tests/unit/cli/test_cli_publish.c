@@ -34,6 +34,10 @@
           "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"c\"}},\"status\":{\"lastRequest\":" \
           "{\"name\":\"" request "\",\"snapshotName\":\"publish-d-20270102-00000" request     \
           "\"}}}")
+#define WITH_VERSION(name)                                                   \
+    "{\"metadata\":{\"namespace\":\"n\",\"name\":\"d\",\"annotations\":{"    \
+    "\"protection.decant.dev/published\":\"T publish-d-20270102-000002\"}}," \
+    "\"spec\":{\"source\":{\"snapshot\":{\"name\":\"" name "\"}}}}"
 #define SNAPSHOT(status) REPLY("{\"status\":{\"schedule\":{}," status "}}")
 /* The replies up to the request: checks, the label, and spec.backupRequest. */
 #define SETUP                                                               \
@@ -109,6 +113,16 @@ TEST(a_failed_snapshot_fails_the_refresh)
     const struct t_reply script[] = {SETUP, TAKEN("\"phase\":\"Failed\"")};
 
     expect_run(cli_publish, make_refresh(), script, DC_LEN(script), COPY_EXIT_WRONG);
+}
+
+TEST(the_previous_version_is_looked_up_before_a_rollback_is_offered)
+{
+    const struct t_reply script[] = {
+        REPLY(WITH_VERSION("old")), REPLY("{}"),    DATASOURCE("", OURS), SCHEDULE("1"),
+        DATASOURCE("", OURS),       SCHEDULE("1"),  SCHEDULE("1"),        TAKEN(READY),
+        REPLY(WITH_VERSION("new")), {.status = 404}};
+
+    expect_run(cli_publish, make_refresh(), script, DC_LEN(script), COPY_EXIT_OK);
 }
 
 /* The flush comes before the schedule is read, which may show a request to join. */
