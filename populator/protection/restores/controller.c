@@ -692,7 +692,6 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_DATASOURCE},
     {.kind = DC_KUBE_IMPORT},
-    {.kind = DC_KUBE_DATASOURCE},
     {.kind = DC_KUBE_VOLUMEEXPORT},
     {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
     {.kind = DC_KUBE_CSINODE},
