@@ -26,13 +26,13 @@
 
 #define NS "shop"
 
-enum { STEPS = 45 };
+enum { STEPS = 45, EXTRA_BACKUPS = 4, BACKUPS_MAX = 1 + STEPS + EXTRA_BACKUPS };
 
 static struct {
     struct shop shop;
-    const char *names[STEPS + 1];
+    const char *names[BACKUPS_MAX];
     size_t n;
-    bool is_partial[STEPS + 1], is_precious[STEPS + 1];
+    bool is_partial[BACKUPS_MAX], is_precious[BACKUPS_MAX];
     const char *key; /* The text of the Secret, or NULL without encryption. */
     unsigned deletions;
     /*
@@ -42,7 +42,7 @@ static struct {
     struct origin {
         struct dc_lineage lineage;
         uint64_t ancestors, passed_over; /* Bit masks of backups. */
-    } live[2], of[STEPS + 1];
+    } live[2], of[BACKUPS_MAX];
     unsigned lines;
     const char *pushed_needs; /* The object that the pushed backup depends on, or NULL. */
     bool had_it;              /* before the deletion */
@@ -338,7 +338,7 @@ static void check_choice(void)
 static void restore_etcd(void)
 {
     const json_t *saved = world.saved;
-    bool was_held[STEPS + 1] = {0};
+    bool was_held[BACKUPS_MAX] = {0};
 
     sim_within(2 * SIM_HOUR, is_view_true());
     world.saved = sim_keep(json_deep_copy(sim_latest(world.shop.export)));
@@ -405,6 +405,14 @@ static void pass_days(const char *key)
         sim_note("event %u", event);
         events[event]();
         check_choice();
+    }
+    /* Holds, chains and last copies may have kept everything so far. */
+    for (unsigned i = 0; i < EXTRA_BACKUPS && sim_is_calm() && world.deletions == 0; i++) {
+        sim_patch(world.shop.export, "{spec: {snapshotsToKeep: 1, fullEvery: 1}}");
+        store_backup();
+        sim_run_for(5 * SIM_MINUTE);
+        if (dc_json_at(sim_latest(world.shop.export), "status.pendingDeletion"))
+            confirm_deletion(world.shop.export);
     }
     sim_within(2 * SIM_HOUR, is_view_true());
     sim_require_if_calm(world.deletions > 0);
