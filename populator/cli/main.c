@@ -40,9 +40,8 @@ static void reserve_standard_streams(void)
 /* The top-level help. It has to fit a terminal with 24 lines of 80 columns. */
 static const struct dc_manual_row transfers[] = {
     {"import", "Populate a new PVC from a URL"},
-    {"upload", "Populate a PVC from your computer"},
+    {"upload, download", "Populate a PVC from a local file; save a PVC to one"},
     {"clone", "Copy a PVC, VolumeSnapshot or DataSource to a new PVC"},
-    {"download", "Save the contents of a PVC to a local file"},
     {"publish, catalogue", "Offer data to other namespaces; list what is offered"},
     {0},
 };
