@@ -86,6 +86,20 @@ static void inspect_volume(const json_t *proxy, const json_t *volume, struct dc_
     f->volume_is_kept = dc_json_annotation(volume, DC_ANNOTATION_KEPT) != NULL;
 }
 
+/* Uninstalling does not wait for volumes that may never arrive. */
+static bool would_retain_volume(struct dc_view *view, const json_t *proxy)
+{
+    return !view->config->release &&
+           dc_new_volume_is_retained(view, dc_json_str(proxy, "spec.storageClassName"));
+}
+
+static uint64_t get_age_ms(const struct dc_view *view, const json_t *proxy)
+{
+    const int64_t created_ms = dc_time_ms(proxy, "metadata.creationTimestamp");
+
+    return (uint64_t)DC_MAX(view->wall_ms - created_ms, (int64_t)0);
+}
+
 struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
                                              const struct dc_observer *observer,
                                              const json_t *proxy)
@@ -112,11 +126,8 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
         .has_finalizer = dc_kube_has_finalizer(proxy, DC_CLAIM_FINALIZER),
         .deleting = dc_json_is_deleting(proxy),
         .deleted_for_ms = dc_deleted_for_ms(view, proxy),
-        .retains_volume =
-            !view->config->release &&
-            dc_new_volume_is_retained(view, dc_json_str(proxy, "spec.storageClassName")),
-        .age_ms = (uint64_t)DC_MAX(
-            view->wall_ms - dc_time_ms(proxy, "metadata.creationTimestamp"), (int64_t)0),
+        .retains_volume = would_retain_volume(view, proxy),
+        .age_ms = get_age_ms(view, proxy),
     };
 
     if (requester)

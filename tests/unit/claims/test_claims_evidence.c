@@ -94,6 +94,11 @@ static const struct scene_case the_api_server_confirms_the_cache_before_a_rebind
     {"a check has no response", "lastCheckIsNew=true", WAITS},
     {"the PVC has no source object",
      "data@" DC_ANNOTATION_RECOVER_FROM "=" DC_RECOVER_EMPTY " read.imports=denied", "rebinds"},
+    {"the PVC caches a version of a DataSource",
+     "data.metadata.namespace=decant-volumes data#" DC_LABEL_MANAGED_BY "=" DC_CONTROLLER
+     " data#" DC_LABEL_CLAIM_NS "=n data#" DC_LABEL_CACHE "=volume"
+     " data@" DC_ANNOTATION_CACHE_TARGET "=version read.imports=denied",
+     "rebinds"},
     {"the worker pod is gone", "byPod=true", "rebinds"},
     {"the worker pod exists", "byPod=true live=pod.kind=Pod", WAITS},
     {"a shared worker pod exists",

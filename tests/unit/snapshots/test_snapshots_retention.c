@@ -136,6 +136,8 @@ TEST(a_snapshot_that_is_being_read_is_kept)
          CLONE
          "c.spec.dataSourceRef.kind=PersistentVolumeClaim s1.status.volumes.0.copyName=v1",
          "delete:s2"},
+        {"a DataSource publishes its VolumeSnapshot",
+         "d.kind=DataSource d.spec.source.snapshot.name=v1", "delete:s2"},
         {"a PVC in another namespace", CLONE "c.metadata.namespace=m", "delete:s1"},
     };
 
