@@ -154,6 +154,17 @@ static void describe_start(struct scene *s)
     scene_add(s, true, "%s", summary);
 }
 
+TEST(only_a_restore_of_pvcs_stops_their_users)
+{
+    dc_autojson json_t *restore =
+        json_pack("{s{s{ss} sb}}", "spec", "target", "kind", "StatefulSet", "stopWorkloads", 1);
+
+    assert_false(dc_wr_stops_users(restore));
+    dc_json_put(dc_json_at(restore, "spec.target"), "kind",
+                json_string("PersistentVolumeClaim"));
+    assert_true(dc_wr_stops_users(restore));
+}
+
 TEST(a_move_is_checked_before_anything_stops)
 {
     static const struct scene_case rows[] = {
