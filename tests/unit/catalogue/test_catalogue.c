@@ -75,6 +75,7 @@ static const struct bucket_row the_listing_shows_what_protects_a_backup[] = {
      "export 7/a; export 8/a; export 9/x/a",
      "0/ 1/ 2/ 3/ 4/ 5/ 6/ 7/ 8/ 9/x/"},
     {"an unfinished nested backup", "put team/db-20260101-000000" OWNER, "team/db"},
+    {"a nested backup without a marker", "put team/db-20260101-000000" MANIFESTS, "team/db"},
     {"unrelated nested objects", "put team/a/photo.gz", ""},
     {"oldest versions ignore deletions", "versions; export Mon; export Tue; hide *; oldest",
      "Mon Tue"},

@@ -147,6 +147,7 @@ static const struct bucket_row only_an_intact_backup_is_good[] = {
     {"it lacks volumes", "low-memory; " LACKS("a, b, a, ? and 3 more"),
      "partial good needs=Mon missing=a,b"},
     {"it lacks one volume", LACKS("a"), "partial good needs=Mon missing=a"},
+    {"it lacks the only volume that its marker lists", LACKS("disk"), "damaged missing=disk"},
     {"it lacks a volume that its marker lists",
      MARKER_LINES("object a" DC_CHAIN_ENDING) "; " LACKS("a"),
      "partial good needs=Mon missing=a"},
