@@ -137,7 +137,7 @@ static int run_clone(struct cli_population *p, struct dc_err *err)
         ns, "name", name, "ifNone", s->if_none == CLI_IF_NONE_EMPTY ? "Empty" : NULL);
 
     p->code = COPY_EXIT_USAGE;
-    if (!dc_kube_is_name(name) || !prefix[0])
+    if (!dc_kube_is_name(name) || slash == path)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is not PVC, NAMESPACE/PVC, volumesnapshot/NAME or datasource/NAME",
                        s->object);

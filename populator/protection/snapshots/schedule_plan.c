@@ -74,6 +74,20 @@ static bool is_ever_due(const struct dc_ws_scheduled *o)
     return !o->problem[0] && dc_schedule_next(&o->schedule, o->now_s) != DC_SCHEDULE_NEVER;
 }
 
+static void describe_good_health(const struct dc_ws_scheduled *o,
+                                 const struct schedule_summary *s,
+                                 struct dc_ws_schedule_plan *p)
+{
+    if (s->ended)
+        dc_plan_condition(&p->condition, true, "OnSchedule", "the latest snapshot is %s",
+                          s->ended->name);
+    else if (o->n_taken > 0)
+        dc_plan_condition(&p->condition, true, "OnSchedule",
+                          "the first snapshot is not complete yet");
+    else
+        dc_plan_condition(&p->condition, true, "OnSchedule", "no snapshot was due yet");
+}
+
 static void describe_health(const struct dc_ws_scheduled *o, const struct schedule_summary *s,
                             struct dc_ws_schedule_plan *p)
 {
@@ -116,14 +130,8 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct schedu
         dc_plan_condition(
             &p->condition, false, "Overdue", "no snapshot was completed in time; %s%s",
             s->whole ? "the latest is " : "there is none", s->whole ? s->whole->name : "");
-    else if (s->ended)
-        dc_plan_condition(&p->condition, true, "OnSchedule", "the latest snapshot is %s",
-                          s->ended->name);
-    else if (o->n_taken > 0)
-        dc_plan_condition(&p->condition, true, "OnSchedule",
-                          "the first snapshot is not complete yet");
     else
-        dc_plan_condition(&p->condition, true, "OnSchedule", "no snapshot was due yet");
+        describe_good_health(o, s, p);
 }
 
 static void describe_kept_last_copy(const struct dc_ws_scheduled *o,

@@ -136,7 +136,7 @@ TEST(the_temporary_pvc_matches_the_original_and_fits_the_snapshot)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         json_t *size = json_string(rows[i].restore);
         const struct dc_ex_volume volume = {.id = "export-u-1",
-                                            .copy = {"before", size, source}};
+                                            .copy = {"before", size, source, NULL}};
         struct dc_outcome out = {0};
 
         dc_ex_copy_snapshot(&x, &volume, &out);
