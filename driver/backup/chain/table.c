@@ -220,7 +220,7 @@ void dc_table_add_entry(struct dc_buf *to, const struct dc_table_entry *e)
     (void)dc_buf_add(to, e->link, strlen(e->link) + 1);
 }
 
-static bool take_path(const char **at, const char *end, const char **ret)
+bool dc_table_take_path(const char **at, const char *end, const char **ret)
 {
     const char *nul = memchr(*at, '\0', DC_MIN((size_t)(end - *at), (size_t)PATH_MAX));
 
@@ -242,7 +242,8 @@ bool dc_table_take_entry(const char **at, const char *end, struct dc_table_entry
     e.field = (type)n;
     ENTRY_NUMBERS(TAKE)
 #undef TAKE
-    if (!is_valid || !take_path(at, end, &e.path) || !take_path(at, end, &e.link))
+    if (!is_valid || !dc_table_take_path(at, end, &e.path) ||
+        !dc_table_take_path(at, end, &e.link))
         return false;
     *ret = e;
     return true;
@@ -259,4 +260,9 @@ int dc_table_compare_paths(const char *a, const char *b)
     for (; *a && *a == *b; a++)
         b++;
     return rank_byte(*a) - rank_byte(*b);
+}
+
+int dc_table_fail_damaged(const char *what, struct dc_err *err)
+{
+    return dc_fail(err, DC_CORRUPT, 0, "the table of files is damaged: %s", what);
 }

@@ -57,6 +57,7 @@ struct dc_table_head {
 /* A page ends with the entry that takes it to this many uncompressed bytes. */
 #define DC_TABLE_PAGE      (64 * DC_KIB)
 #define DC_TABLE_ENTRY_MAX (2 * PATH_MAX + 256)
+#define DC_TABLE_PAGE_MAX  (DC_TABLE_PAGE + DC_TABLE_ENTRY_MAX)
 
 struct dc_table_entry {
     const char *path; /* Relative to the root, which is "". */
@@ -87,11 +88,15 @@ int dc_table_head_parse(const char *text, struct dc_table_head *ret, size_t *ret
 void dc_table_add_number(struct dc_buf *to, uint64_t n);
 void dc_table_add_entry(struct dc_buf *to, const struct dc_table_entry *e);
 /*
- * Parse the number or entry at *at, and advance it. The entry's strings point into the input.
+ * Parse the number, path or entry at *at, and advance it. Strings point into the input.
  * They return false if the input is malformed.
  */
 bool dc_table_take_number(const char **at, const char *end, uint64_t *ret);
+bool dc_table_take_path(const char **at, const char *end, const char **ret);
 bool dc_table_take_entry(const char **at, const char *end, struct dc_table_entry *ret);
 
 /* Compares paths by component, which is the order of entries. */
 int dc_table_compare_paths(const char *a, const char *b);
+
+/* Fails with DC_CORRUPT, and gives `what` as the cause. */
+int dc_table_fail_damaged(const char *what, struct dc_err *err);

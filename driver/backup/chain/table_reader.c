@@ -9,8 +9,6 @@
 #include "age/age.h"
 #include "decant/cleanup.h"
 
-#define PAGE_MAX (DC_TABLE_PAGE + DC_TABLE_ENTRY_MAX)
-
 struct dc_table_reader {
     struct dc_table_input input;
     struct dc_age_reader *age; /* NULL without encryption. */
@@ -24,15 +22,10 @@ struct dc_table_reader {
     const char *page_at, *page_end;
     size_t plain_len;
     /* Decrypted bytes that are not consumed yet, and room for a NUL. A whole page fits. */
-    char plain[ZSTD_COMPRESSBOUND(PAGE_MAX) + 1];
-    char page[PAGE_MAX];
+    char plain[ZSTD_COMPRESSBOUND(DC_TABLE_PAGE_MAX) + 1];
+    char page[DC_TABLE_PAGE_MAX];
     char previous_path[PATH_MAX];
 };
-
-static int fail_damaged(const char *what, struct dc_err *err)
-{
-    return dc_fail(err, DC_CORRUPT, 0, "the table of files is damaged: %s", what);
-}
 
 /* --- Decrypted bytes --- */
 
@@ -92,7 +85,7 @@ static int end_section(struct dc_table_reader *r, enum dc_table_section section,
             return -1;
         len = (size_t)DC_MIN(left, r->plain_len);
         if (len == 0)
-            return fail_damaged("it ends early", err);
+            return dc_table_fail_damaged("it ends early", err);
         if (dc_digest_add(r->digest, r->plain, len, err) != 0)
             return -1;
         drop_plain(r, len);
@@ -102,7 +95,7 @@ static int end_section(struct dc_table_reader *r, enum dc_table_section section,
     dc_sha256_to_hex(sha256, hex);
     return strcmp(hex, r->head.sections[section].sha256) == 0
                ? 0
-               : fail_damaged("a checksum differs", err);
+               : dc_table_fail_damaged("a checksum differs", err);
 }
 
 static int end_table(struct dc_table_reader *r, struct dc_err *err)
@@ -115,9 +108,9 @@ static int end_table(struct dc_table_reader *r, struct dc_err *err)
         fill_plain(r, 1, err) != 0)
         return -1;
     if (r->plain_len > 0)
-        return fail_damaged("it continues after its end", err);
+        return dc_table_fail_damaged("it continues after its end", err);
     if (h->sections[DC_TABLE_FILES].len > 0 && r->entries != h->record.entries)
-        return fail_damaged("the number of entries differs", err);
+        return dc_table_fail_damaged("the number of entries differs", err);
     return 0;
 }
 
@@ -134,7 +127,7 @@ static int read_page(struct dc_table_reader *r, struct dc_err *err)
             : ZSTD_decompressDCtx(r->zstd, r->page, sizeof r->page, r->plain, stored);
 
     if (ZSTD_isError(len))
-        return fail_damaged("a page cannot be decompressed", err);
+        return dc_table_fail_damaged("a page cannot be decompressed", err);
     if (dc_digest_add(r->digest, r->plain, stored, err) != 0)
         return -1;
     drop_plain(r, stored);
@@ -189,9 +182,9 @@ int dc_table_reader_next(struct dc_table_reader *r, const struct dc_table_entry 
     if (r->page_at == r->page_end && read_page(r, err) != 0)
         return -1;
     if (!dc_table_take_entry(&r->page_at, r->page_end, &r->entry))
-        return fail_damaged("an entry is malformed", err);
+        return dc_table_fail_damaged("an entry is malformed", err);
     if (r->entries++ > 0 && dc_table_compare_paths(r->previous_path, r->entry.path) >= 0)
-        return fail_damaged("its paths are out of order", err);
+        return dc_table_fail_damaged("its paths are out of order", err);
     memcpy(r->previous_path, r->entry.path, strlen(r->entry.path) + 1);
     *ret = &r->entry;
     return 0;

@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 #include <zstd.h>
 
+#include "age/age.h"
+#include "chain/table_lookup.h"
 #include "chain/table_reader.h"
 #include "chain/table_writer.h"
 #include "lib/test.h"
@@ -59,6 +61,7 @@ struct table_spec {
     uint32_t repeated; /* If not 0, this entry has the path of the one before. */
     uint32_t missing;  /* The head counts this many entries more. */
     uint64_t max_bytes;
+    bool has_root; /* The first entry is the root, and the size is that of the entries. */
 };
 
 static struct dc_buf write_table(struct table_spec spec, struct dc_table_head *ret_head)
@@ -74,11 +77,17 @@ static struct dc_buf write_table(struct table_spec spec, struct dc_table_head *r
     ret_head->record.entries = spec.entries + spec.missing;
     assert_int_equal(dc_table_writer_new(&output, &w, &err), 0);
     for (uint32_t i = 0; i < spec.entries; i++) {
-        const struct dc_table_entry e = make_entry(i > 0 && i == spec.repeated ? i - 1 : i);
+        struct dc_table_entry e = make_entry(i > 0 && i == spec.repeated ? i - 1 : i);
 
+        if (spec.has_root && i == 0)
+            e.path = "";
         assert_int_equal(dc_table_writer_add_entry(w, &e, &err), 0);
     }
     dc_table_writer_add_block(w, 300);
+    if (spec.has_root) {
+        ret_head->record.size = 300 + UINT64_C(512) * spec.entries;
+        dc_table_writer_add_block(w, ret_head->record.size - 300);
+    }
     assert_int_equal(dc_table_writer_finish(w, ret_head, &tail, &err), 0);
     assert_int_equal(dc_table_head_write(ret_head, &table, &err), 0);
     assert_true(dc_buf_add(&table, pages.data, ret_head->sections[DC_TABLE_FILES].len));
@@ -232,6 +241,145 @@ TEST(a_table_with_too_many_files_keeps_its_record)
     assert_int_equal(read_table((struct input){t.data, t.len, SIZE_MAX}, &n), DC_OK);
     assert_int_equal(n, 0);
     assert_int_equal(head.sections[DC_TABLE_PAGES].len, 0);
+}
+
+/* --- Range reads --- */
+
+#define KEY "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX"
+
+struct stored {
+    struct dc_buf table;
+    const char *key;
+    uint64_t requests, bytes;
+};
+
+static void free_stored(struct stored *s)
+{
+    dc_buf_free(&s->table);
+}
+
+static struct stored store_table(struct table_spec spec, const char *key, enum dc_age_kind kind)
+{
+    struct dc_table_head head;
+    struct stored s = {.table = write_table(spec, &head), .key = key};
+
+    if (key) {
+        dc_autobuf struct dc_buf plain = s.table;
+
+        assert_int_equal(
+            dc_age_seal(key, kind, plain.data, plain.len, &s.table, &(struct dc_err){0}), 0);
+    }
+    return s;
+}
+
+static int read_range(void *arg, uint64_t off, void *to, size_t len, size_t *ret,
+                      struct dc_err *err)
+{
+    struct stored *s = arg;
+
+    (void)err;
+    off = DC_MIN(off, s->table.len);
+    *ret = DC_MIN(len, s->table.len - off);
+    memcpy(to, s->table.data + off, *ret);
+    s->requests++;
+    s->bytes += *ret;
+    return 0;
+}
+
+/* Loads the blocks, and counts the selected entries. All that is returned must be right. */
+static enum dc_err_kind look_up(struct stored *s, const char *path, enum dc_table_scope scope,
+                                uint32_t *ret_entries)
+{
+    const struct dc_table_ranges input = {.read = read_range, .arg = s, .key = s->key};
+    DC_AUTO(dc_table_lookup_close_at) struct dc_table_lookup *t = NULL;
+    dc_autofree uint64_t *blocks = NULL;
+    const struct dc_table_entry *e;
+    struct dc_table_head head;
+    struct dc_err err = {0};
+    uint64_t offset;
+    size_t n;
+
+    *ret_entries = 0;
+    s->requests = s->bytes = 0;
+    if (dc_table_lookup_open(&input, &head, &t, &err) != 0 ||
+        dc_table_lookup_load_blocks(t, &blocks, &n, &err) != 0)
+        return err.kind;
+    assert_true(n == 2 && blocks[0] == 300 && blocks[1] == head.record.size - 300);
+    if (dc_table_lookup_select(t, path, scope, &err) != 0)
+        return err.kind;
+    for (; dc_table_lookup_next(t, &e, &offset, &err) == 0 && e; ++*ret_entries)
+        if (offset > 0)
+            check_entry(e, (uint32_t)(offset / 512));
+    return err.kind;
+}
+
+static const char *const keys[] = {NULL, KEY};
+
+TEST(a_lookup_reads_the_head_the_tail_and_its_own_pages)
+{
+    const struct table_spec spec = {.entries = 60000, .has_root = true};
+    uint32_t n;
+
+    for (size_t k = 0; k < DC_LEN(keys); k++) {
+        DC_AUTO(free_stored) struct stored s = store_table(spec, keys[k], DC_AGE_FILES);
+
+        assert_true(s.table.len > 768 * DC_KIB);
+        for (uint32_t i = 1; i < spec.entries; i += 499) {
+            char path[64];
+
+            (void)snprintf(path, sizeof path, "%s", make_entry(i).path);
+            assert_int_equal(look_up(&s, path, DC_TABLE_SUBTREE, &n), DC_OK);
+            assert_true(n == 1 && s.requests <= 3 && s.bytes < 330 * DC_KIB);
+        }
+        assert_true(look_up(&s, "", DC_TABLE_SUBTREE, &n) == DC_OK && n == spec.entries);
+        assert_int_equal(s.requests, 3);
+        assert_true(look_up(&s, "d", DC_TABLE_SUBTREE, &n) == DC_OK && n == spec.entries - 1);
+        assert_true(look_up(&s, "", DC_TABLE_ONE_ENTRY, &n) == DC_OK && n == 1);
+        assert_int_equal(s.requests, 2);
+        assert_true(look_up(&s, "d/03", DC_TABLE_SUBTREE, &n) == DC_OK && n == 0);
+        assert_true(look_up(&s, "e", DC_TABLE_SUBTREE, &n) == DC_OK && n == 0);
+    }
+}
+
+TEST(a_lookup_finds_any_changed_or_missing_byte)
+{
+    const struct table_spec spec = {.entries = 20, .has_root = true};
+    uint32_t n;
+
+    for (size_t k = 0; k < DC_LEN(keys); k++) {
+        DC_AUTO(free_stored) struct stored s = store_table(spec, keys[k], DC_AGE_FILES);
+        const size_t len = s.table.len;
+
+        assert_true(look_up(&s, "", DC_TABLE_SUBTREE, &n) == DC_OK && s.requests == 1);
+        for (size_t i = 0; i < len; i++) {
+            s.table.len = i;
+            assert_int_not_equal(look_up(&s, "", DC_TABLE_SUBTREE, &n), DC_OK);
+            s.table.len = len;
+            s.table.data[i] ^= 0x10;
+            assert_int_not_equal(look_up(&s, "", DC_TABLE_SUBTREE, &n), DC_OK);
+            s.table.data[i] ^= 0x10;
+        }
+    }
+}
+
+TEST(a_lookup_refuses_unusable_tables)
+{
+    const struct table_spec spec = {.entries = 5, .has_root = true};
+    DC_AUTO(free_stored) struct stored volume = store_table(spec, KEY, DC_AGE_VOLUME);
+    DC_AUTO(free_stored) struct stored plain = store_table(spec, NULL, DC_AGE_FILES);
+    DC_AUTO(free_stored)
+    struct stored repeated = store_table(
+        (struct table_spec){.entries = 5, .repeated = 3, .has_root = true}, NULL, DC_AGE_FILES);
+    DC_AUTO(free_stored)
+    struct stored unlisted = store_table(
+        (struct table_spec){.entries = 5, .max_bytes = 1, .has_root = true}, KEY, DC_AGE_FILES);
+    uint32_t n;
+
+    plain.key = KEY;
+    assert_int_equal(look_up(&volume, "", DC_TABLE_SUBTREE, &n), DC_CORRUPT);
+    assert_int_equal(look_up(&plain, "", DC_TABLE_SUBTREE, &n), DC_CORRUPT);
+    assert_int_equal(look_up(&repeated, "", DC_TABLE_SUBTREE, &n), DC_CORRUPT);
+    assert_int_equal(look_up(&unlisted, "", DC_TABLE_SUBTREE, &n), DC_UNSUPPORTED);
 }
 
 TEST(paths_are_ordered_like_a_walk)
