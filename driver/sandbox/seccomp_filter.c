@@ -66,14 +66,14 @@ static const unsigned common_syscalls[] = {
     SYS_exit_group, SYS_writev, SYS_getpid, SYS_gettid, SYS_rt_sigprocmask,
     SYS_restart_syscall};
 
-/* Needed by the engine's event loop and threads. */
+/* Needed by threads, and to read ahead. */
+static const unsigned thread_syscalls[] = {SYS_fadvise64, SYS_sched_getaffinity, SYS_rseq,
+                                           SYS_exit};
+
+/* Needed by the engine's event loop and libraries. */
 static const unsigned engine_syscalls[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                            SYS_epoll_ctl,
                                            SYS_eventfd2,
-                                           SYS_fadvise64,
-                                           SYS_sched_getaffinity,
-                                           SYS_rseq,
-                                           SYS_exit,
                                            SYS_getrandom,
                                            SYS_geteuid,
                                            SYS_uname};
@@ -183,11 +183,12 @@ static const struct rule rules_of_all[] = {
     {SYS_fcntl, {IS(1, F_GETFD)}},
     {SYS_fcntl, {IS(1, F_SETFD)}},
     {SYS_fcntl, {IS(1, F_DUPFD_CLOEXEC)}},
+    /* Threads and their stacks. */
+    {SYS_clone, {HAS(0, THREAD)}},
+    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
 };
 
 static const struct rule rules_of_engine[] = {
-    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
-    {SYS_clone, {HAS(0, THREAD)}},
     {SYS_ioctl, {IS(1, (unsigned)BLKGETSIZE64)}},
 };
 
@@ -228,7 +229,6 @@ static const struct rule rules_of_reading[] = {
 
 static const struct rule rules_of_sanitizers[] = {
     {SYS_prlimit64, {IS(0, 0)}},
-    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
 };
 
 /* --- The filter --- */
@@ -331,6 +331,7 @@ bool sandbox_filter_syscalls(const struct sandbox_job *job)
     add_calls(&f, network_syscalls, has_network ? DC_LEN(network_syscalls) : 0);
     add_calls(&f, common_syscalls, DC_LEN(common_syscalls));
     add_calls(&f, sanitizer_syscalls, IS_SANITIZED ? DC_LEN(sanitizer_syscalls) : 0);
+    add_calls(&f, thread_syscalls, DC_LEN(thread_syscalls));
     add_calls(&f, engine_syscalls, reads_tree ? 0 : DC_LEN(engine_syscalls));
     add_calls(&f, fill_syscalls, fills ? DC_LEN(fill_syscalls) : 0);
     add_calls(&f, spill_syscalls, job->has_channel ? DC_LEN(spill_syscalls) : 0);

@@ -76,8 +76,12 @@ int dc_live_pack_estimate(const char *directory, const struct dc_export_cancel_h
     if (tree_open(directory, &root, err) != 0)
         return tree_convert_to_source_error(err);
     struct estimate e = {.dev = root.dev, .fs_traits = dc_fs_get_traits(root.root)};
-    const struct walk_spec walk = {
-        .root = &root, .visit = add_to_estimate, .arg = &e, .watch = watch, .is_in_use = true};
+    const struct walk_spec walk = {.root = &root,
+                                   .visit = add_to_estimate,
+                                   .arg = &e,
+                                   .watch = watch,
+                                   .is_in_use = true,
+                                   .reads_ahead = READ_AHEAD_METADATA};
     const int rc = tree_walk(&walk, err);
 
     tree_close(&root);
@@ -315,7 +319,8 @@ static int pack_tree(struct live_pack *p, struct dc_err *err)
                                    .sorted_names = &names,
                                    .watch = p->watch,
                                    .left = &p->left,
-                                   .is_in_use = true};
+                                   .is_in_use = true,
+                                   .reads_ahead = READ_AHEAD_CONTENTS};
     char left_out[DC_LEFT_OUT_SIZE];
 
     if (tree_walk(&walk, err) != 0 || check_root(&p->root, err) != 0)

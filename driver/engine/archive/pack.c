@@ -94,8 +94,12 @@ static int write_tree(struct pack *p, const struct tree *root, const char *spill
                       struct dc_err *err)
 {
     static const char end_marker[DC_TAR_END_BYTES];
-    const struct walk_spec walk = {
-        .root = root, .visit = pack_entry, .arg = p, .spill_dir = spill_dir, .left = &p->left};
+    const struct walk_spec walk = {.root = root,
+                                   .visit = pack_entry,
+                                   .arg = p,
+                                   .spill_dir = spill_dir,
+                                   .left = &p->left,
+                                   .reads_ahead = READ_AHEAD_CONTENTS};
 
     if (tree_walk(&walk, err) != 0 || flush_buffer(p, err) != 0)
         return -1;

@@ -5,12 +5,16 @@
  * The outer directories stay open, and are read as the walk proceeds. If a directory is deeper,
  * or must be sorted, its names are first appended to a spool. Such a level needs only a
  * position, and can be reopened by its path.
+ *
+ * Each level has a second position, up to which its names have been announced to the
+ * read-ahead. An open directory keeps the names between the two in a queue.
  */
 #include "archive/tree_walk.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +34,11 @@
 struct level {
     DIR *dir; /* NULL while a deep directory is closed. */
     bool is_spooled;
-    uint64_t next, end; /* The remaining names, as offsets in the spool. */
+    bool is_fetched;     /* No names follow those that are announced. */
+    struct dc_buf queue; /* NUL-terminated names, unless the level is spooled. */
+    /* Offsets in the spool or the queue: the next name, the first unannounced one, the end. */
+    uint64_t next, ahead, end;
+    unsigned n_announced; /* The number of names from `next` to `ahead`. */
     size_t path_len;
 };
 
@@ -39,7 +47,8 @@ struct walk {
     struct tree root; /* The spec's, but it crosses the mounts that the visitor has entered. */
     struct spool *names, unsorted_names;
     struct spool_window window;
-    char window_bytes[8 * WALK_NAME_SIZE];
+    char window_bytes[16 * WALK_NAME_SIZE];
+    struct read_ahead *ahead;
     struct sorter sorter;
     char last_sorted_name[WALK_NAME_SIZE];
     struct level levels[WALK_DEPTH_MAX];
@@ -119,7 +128,7 @@ static int spool_directory(struct walk *w, struct level *l, struct dc_err *err)
     const char *name = NULL;
 
     l->is_spooled = true;
-    l->next = l->end = spool_length(w->names);
+    l->next = l->ahead = l->end = spool_length(w->names);
     do {
         if (read_name(w, l->dir, &name, err) != 0 || (name && collect_name(w, name, err) != 0))
             return -1;
@@ -154,7 +163,8 @@ static int open_level(struct walk *w, const struct walk_entry *e, struct dc_err 
         openat(e->dir, e->name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     struct level *l = &w->levels[w->depth];
 
-    *l = (struct level){.path_len = strlen(w->path)};
+    *l = (struct level){.queue = DC_BUF((size_t)READ_AHEAD_FILES * WALK_NAME_SIZE),
+                        .path_len = strlen(w->path)};
     if (attach_directory(l, &fd, err) != 0)
         return -1;
     if ((w->depth < OPEN_LEVELS && !w->spec->sorted_names) || spool_directory(w, l, err) == 0)
@@ -182,23 +192,82 @@ static int enter_directory(struct walk *w, const struct walk_entry *e, struct dc
     return 0;
 }
 
+static const char *load_spooled_name(struct walk *w, uint64_t at, struct dc_err *err)
+{
+    return spool_load(w->names, &w->window, w->window_bytes, sizeof w->window_bytes, at,
+                      WALK_NAME_SIZE, err);
+}
+
+/* Sets *ret to the level's first unannounced name, or to NULL at its end. */
+static int fetch_name(struct walk *w, struct level *l, const char **ret, struct dc_err *err)
+{
+    if (l->is_spooled) {
+        *ret = l->ahead < l->end ? load_spooled_name(w, l->ahead, err) : NULL;
+        return *ret || l->ahead == l->end ? 0 : -1;
+    }
+    if (read_name(w, l->dir, ret, err) != 0)
+        return -1;
+    if (*ret && !dc_buf_add(&l->queue, *ret, strlen(*ret) + 1))
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    return 0;
+}
+
+static void announce_name(const struct walk *w, const char *name)
+{
+    char path[PATH_MAX];
+
+    if (w->ahead && !(w->depth == 1 && dc_fs_is_system_entry(name)) &&
+        (size_t)snprintf(path, sizeof path, "%s/%s", w->path, name) < sizeof path)
+        read_ahead_add(w->ahead, path);
+}
+
+static void drop_visited_names(struct level *l)
+{
+    if (l->is_spooled || l->next == 0)
+        return;
+    l->ahead = l->queue.len -= (size_t)l->next;
+    memmove(l->queue.data, l->queue.data + l->next, l->queue.len);
+    l->next = 0;
+}
+
+/* Announces more names once half of the announced ones have been visited. */
+static int announce_names(struct walk *w, struct level *l, struct dc_err *err)
+{
+    const char *name = NULL;
+
+    if (l->is_fetched || l->n_announced > READ_AHEAD_FILES / 2)
+        return 0;
+    drop_visited_names(l);
+    for (; l->n_announced < READ_AHEAD_FILES; l->n_announced++) {
+        if (fetch_name(w, l, &name, err) != 0)
+            return -1;
+        if (!name)
+            break;
+        l->ahead += strlen(name) + 1;
+        announce_name(w, name);
+    }
+    l->is_fetched = !name;
+    read_ahead_flush(w->ahead);
+    return 0;
+}
+
 /* Sets *ret to the level's next name, or to NULL at its end. The level is then open. */
 static int get_next_name(struct walk *w, struct level *l, const char **ret, struct dc_err *err)
 {
     dc_autoclose int fd = -1;
 
-    if (!l->is_spooled)
-        return read_name(w, l->dir, ret, err);
-    if (l->next == l->end)
+    if (announce_names(w, l, err) != 0)
+        return -1;
+    if (l->n_announced == 0)
         return 0;
     if (!l->dir && (tree_open_source_dir(&w->root, w->path, &fd, err) != 0 ||
                     attach_directory(l, &fd, err) != 0))
         return -1;
-    *ret = spool_load(w->names, &w->window, w->window_bytes, sizeof w->window_bytes, l->next,
-                      WALK_NAME_SIZE, err);
+    *ret = l->is_spooled ? load_spooled_name(w, l->next, err) : l->queue.data + l->next;
     if (!*ret)
         return -1;
     l->next += strlen(*ret) + 1;
+    l->n_announced--;
     return 0;
 }
 
@@ -227,14 +296,18 @@ static bool is_skipped_at_top(const struct walk *w, const char *name)
 
 static void leave_directory(struct walk *w)
 {
-    close_directory(&w->levels[--w->depth]);
+    struct level *l = &w->levels[--w->depth];
+
+    close_directory(l);
+    dc_buf_free(&l->queue);
 }
 
 /* Visits the innermost directory's next name, or returns to its parent. */
 static int visit_next_name(struct walk *w, struct dc_err *err)
 {
     struct level *l = &w->levels[w->depth - 1];
-    struct walk_entry e = {.path = w->path, .depth = w->depth, .name_at = l->next};
+    struct walk_entry e = {
+        .path = w->path, .depth = w->depth, .name_at = l->next, .ahead = w->ahead};
     const char *name = NULL;
 
     w->path[l->path_len] = '\0';
@@ -319,7 +392,9 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
                     "to other directories",
         .runs = spool_in_spill_dir(spec->spill_dir)};
     w->path[0] = '.';
+    w->ahead = read_ahead_new(&w->root, spec->reads_ahead);
     const int rc = visit_all(w, err);
+    read_ahead_free_at(&w->ahead);
     if (rc != 0 && err->kind != DC_CANCELLED)
         (void)dc_wrap(err, "%s", entry_path_show(w->path, show));
     while (w->depth > 0)

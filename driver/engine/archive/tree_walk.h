@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "archive/omitted_items.h"
+#include "archive/read_ahead.h"
 #include "archive/safe_paths.h"
 #include "archive/spool.h"
 #include "base/volume/export_cancel.h"
@@ -26,6 +27,7 @@ struct walk_entry {
     size_t depth;     /* 0 for the root. */
     uint64_t name_at; /* The offset of the name in `sorted_names`. */
     struct stat stat;
+    struct read_ahead *ahead; /* The walk's read-ahead, or NULL. */
     bool is_entered; /* Set for a directory. The visitor clears it to skip the contents. */
 };
 
@@ -50,6 +52,7 @@ struct walk_spec {
     bool is_in_use;
     /* Skip entries whose readdir(3) type shows that they are not directories. */
     bool skips_files;
+    enum read_ahead_mode reads_ahead; /* What the visitor needs of most entries. */
 };
 
 /*

@@ -213,7 +213,9 @@ int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summar
     const struct walk_spec walk = {.root = &root,
                                    .visit = add_entry,
                                    .arg = w,
-                                   .skips_system_entries = spec->skips_system_entries};
+                                   .skips_system_entries = spec->skips_system_entries,
+                                   .reads_ahead = spec->reads_data ? READ_AHEAD_CONTENTS
+                                                                   : READ_AHEAD_METADATA};
 
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum the volume");

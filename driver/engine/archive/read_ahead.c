@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/read_ahead.c - threads that look files up and call posix_fadvise(2) on them.
+ *
+ * The advice does not wait for the data, so one thread keeps a local disk busy. But a lookup
+ * waits for an uncached inode, and open(2) for a file server. A thread that had to wait
+ * therefore wakes another.
+ */
+#include "archive/read_ahead.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive/entry_path.h"
+#include "base/system/file_system.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
+#include "decant/cleanup.h"
+
+/* Waking a thread costs more than loading a cached file. */
+#define BATCH_FILES 32u
+/* A file that takes longer than this has waited for the storage. */
+#define SLOW_NS UINT64_C(150000)
+
+struct read_ahead {
+    struct tree root;
+    enum read_ahead_mode mode;
+    unsigned fs_traits;
+    struct dc_threads threads;
+    bool has_started;
+    uint64_t flushed; /* The value of `added` when a thread was last woken. */
+
+    struct dc_monitor monitor; /* Protects the fields below. */
+    bool is_stopping;
+    uint64_t added, taken; /* File n is in paths[n % READ_AHEAD_FILES]. */
+    char paths[READ_AHEAD_FILES][PATH_MAX];
+};
+
+/* --- The threads --- */
+
+static void load_directory(int dir, const char *name)
+{
+    dc_autoclose int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    struct dirent64 first[2];
+
+    if (fd >= 0)
+        (void)!getdents64(fd, first, sizeof first);
+}
+
+static void load_contents(const struct read_ahead *r, int dir, const char *name, off_t size)
+{
+    dc_autoclose int fd =
+        openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+    if (fd < 0)
+        return;
+    /* Preallocated space would count as data once it is in the page cache. */
+    const off_t end = r->fs_traits & DC_FS_SEEKS_IN_PAGE_CACHE ? lseek(fd, 0, SEEK_HOLE) : size;
+    if (end > 0)
+        (void)posix_fadvise(fd, 0, DC_MIN(end, (off_t)READ_AHEAD_FILE_BYTES),
+                            POSIX_FADV_WILLNEED);
+}
+
+static void load_file(const struct read_ahead *r, struct tree *t, const char *path)
+{
+    struct dc_err ignored = {0};
+    char clean[PATH_MAX];
+    const char *name = NULL;
+    struct stat st;
+    int dir = -1;
+
+    if (entry_path_clean(path, clean, &ignored) != 0 ||
+        tree_find_parent(t, clean, &dir, &name, &ignored) != 0 ||
+        fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return;
+    /* The reader may leave out what is mounted in the tree. */
+    if (st.st_dev != t->dev)
+        return;
+    if (S_ISDIR(st.st_mode))
+        load_directory(dir, name);
+    else if (r->mode == READ_AHEAD_CONTENTS && S_ISREG(st.st_mode) && st.st_size > 0)
+        load_contents(r, dir, name, st.st_size);
+}
+
+/* Waits for the next file. Returns false if the thread is to exit. */
+static bool take_path(struct read_ahead *r, bool wants_help, char ret[PATH_MAX])
+{
+    dc_monitor_lock(&r->monitor);
+    while (!r->is_stopping && r->taken == r->added)
+        dc_monitor_wait(&r->monitor);
+    const bool has_path = !r->is_stopping;
+    if (has_path) {
+        const char *path = r->paths[r->taken++ % READ_AHEAD_FILES];
+
+        memcpy(ret, path, strlen(path) + 1);
+    }
+    const bool has_more = r->taken < r->added;
+    dc_monitor_unlock(&r->monitor);
+    if (wants_help && has_more)
+        dc_monitor_wake_one(&r->monitor);
+    return has_path;
+}
+
+static void run_thread(void *arg, unsigned index)
+{
+    struct read_ahead *r = arg;
+    struct tree t = r->root;
+    char path[PATH_MAX];
+
+    (void)index;
+    for (bool was_slow = false; take_path(r, was_slow, path);) {
+        const uint64_t start_ns = dc_clock_ns();
+
+        load_file(r, &t, path);
+        was_slow = dc_clock_ns() - start_ns > SLOW_NS;
+    }
+    t.root = -1; /* It is borrowed. */
+    tree_close(&t);
+}
+
+/* --- The reader's side --- */
+
+struct read_ahead *read_ahead_new(const struct tree *root, enum read_ahead_mode mode)
+{
+    struct read_ahead *r = mode == READ_AHEAD_NONE ? NULL : calloc(1, sizeof *r);
+
+    if (!r)
+        return NULL;
+    r->root = (struct tree){
+        .root = root->root, .dev = root->dev, .crosses_mounts = true, .cached_dir = -1};
+    r->mode = mode;
+    r->fs_traits = dc_fs_get_traits(root->root);
+    r->threads = (struct dc_threads){.run = run_thread, .arg = r};
+    dc_monitor_init(&r->monitor);
+    return r;
+}
+
+void read_ahead_free_at(struct read_ahead **r)
+{
+    if (!*r)
+        return;
+    dc_monitor_lock(&(*r)->monitor);
+    (*r)->is_stopping = true;
+    dc_monitor_wake_all(&(*r)->monitor);
+    dc_monitor_unlock(&(*r)->monitor);
+    dc_threads_join(&(*r)->threads);
+    dc_monitor_done(&(*r)->monitor);
+    free(dc_steal(*r));
+}
+
+void read_ahead_add(struct read_ahead *r, const char *path)
+{
+    const size_t size = strlen(path) + 1;
+
+    if (!r || size > PATH_MAX)
+        return;
+    dc_monitor_lock(&r->monitor);
+    r->taken += r->added - r->taken == READ_AHEAD_FILES;
+    memcpy(r->paths[r->added++ % READ_AHEAD_FILES], path, size);
+    dc_monitor_unlock(&r->monitor);
+    if (r->added - r->flushed == BATCH_FILES)
+        read_ahead_flush(r);
+}
+
+void read_ahead_flush(struct read_ahead *r)
+{
+    if (!r || r->flushed == r->added)
+        return;
+    r->flushed = r->added;
+    /* Without threads, the reader is only slower. */
+    if (!r->has_started)
+        (void)dc_threads_start(&r->threads, READ_AHEAD_THREADS);
+    r->has_started = true;
+    dc_monitor_wake_one(&r->monitor);
+}
