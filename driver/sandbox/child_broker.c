@@ -327,14 +327,29 @@ static ssize_t fetch_attribute(const char *entry, const char *name, char ret[XAT
 }
 
 /* Serialises use of the shared buffer, because a push reads its tree from two threads. */
+static pthread_mutex_t attributes_lock = PTHREAD_MUTEX_INITIALIZER;
+
 static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
 {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-
-    pthread_mutex_lock(&lock);
+    pthread_mutex_lock(&attributes_lock);
     const ssize_t len = fetch_attribute(entry, name, ret);
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&attributes_lock);
     return len;
+}
+
+static void find_plain_files(struct dc_file_batch *batch)
+{
+    const struct sandbox_message m = {.type = SANDBOX_FIND_PLAIN_FILES};
+    struct sandbox_shared_buffer *window = sandbox_get_shared_buffer();
+    struct sandbox_response answer;
+
+    if (!window)
+        return;
+    pthread_mutex_lock(&attributes_lock);
+    window->batch = *batch;
+    (void)sandbox_ask_parent(&m, &answer);
+    memcpy(batch->keys, window->batch.keys, sizeof batch->keys);
+    pthread_mutex_unlock(&attributes_lock);
 }
 
 /* --- Proxy for the parent's fed source (see fed_source_proxy.c), one per child --- */
@@ -414,6 +429,7 @@ const struct dc_broker sandbox_broker = {
     .find_disk = find_disk,
     .set_attribute = set_attribute,
     .get_attribute = get_attribute,
+    .find_plain_files = find_plain_files,
     .open_source = open_source,
     .open_spill = open_spill,
     .open_ring = open_ring,

@@ -8,6 +8,7 @@
 #include <netinet/in.h>
 #include <sys/un.h>
 
+#include "base/system/sandbox_broker.h"
 #include "base/volume/volume_content.h"
 #include "decant/stage.h"
 #include "export/tree_file.h"
@@ -99,6 +100,7 @@ enum sandbox_type {
      * shared buffer, and the response has the length in `pulled.len`.
      */
     SANDBOX_GET_ATTRIBUTE,
+    SANDBOX_FIND_PLAIN_FILES, /* Answers the batch in the shared buffer. */
     /* The shared buffer holds `number` bytes. The parent responds after consuming them. */
     SANDBOX_OUTPUT,
     SANDBOX_RESULT, /* Ends a call with `result`. Gets no response. */
@@ -173,6 +175,7 @@ struct sandbox_message {
 struct sandbox_shared_buffer {
     char pulled[1 << 20]; /* The size of an upload's buffer. */
     char attribute[XATTR_NAME_MAX + 1], value[XATTR_SIZE_MAX];
+    struct dc_file_batch batch;
 };
 
 struct sandbox_pulled {

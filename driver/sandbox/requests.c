@@ -10,9 +10,11 @@
 #include <sys/stat.h>
 
 #include "archive/entry_metadata.h"
+#include "archive/plain_files.h"
 #include "archive/xattrs.h"
 #include "base/system/files.h"
 #include "base/system/memory.h"
+#include "base/time/clock.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "fill/fill_spec.h"
@@ -217,9 +219,8 @@ static int find_disk(struct sandbox_requests *r, struct dc_err *err)
 
 /* --- The files of a volume --- */
 
-int sandbox_serve_get_xattr(struct tree *directory, const char *entry,
-                            struct sandbox_shared_buffer *window,
-                            struct sandbox_response *answer)
+static int read_attribute(struct tree *directory, const char *entry,
+                          struct sandbox_shared_buffer *window, struct sandbox_response *answer)
 {
     char name[sizeof window->attribute];
 
@@ -230,15 +231,34 @@ int sandbox_serve_get_xattr(struct tree *directory, const char *entry,
     return len < 0 ? errno : 0;
 }
 
-static int get_attribute(struct sandbox_requests *r, const char *entry,
-                         struct sandbox_response *answer)
+/* Works on a copy, because the child can change the shared buffer at any time. */
+static void find_plain_files(struct tree *directory, struct sandbox_shared_buffer *window)
+{
+    struct dc_file_batch batch = window->batch;
+
+    plain_files_find(directory, dc_clock_wall_ms() / 1000, &batch);
+    memcpy(window->batch.keys, batch.keys, sizeof batch.keys);
+}
+
+int sandbox_serve_attributes(struct tree *directory, const struct sandbox_message *m,
+                             struct sandbox_shared_buffer *window,
+                             struct sandbox_response *answer)
+{
+    if (m->type == SANDBOX_GET_ATTRIBUTE)
+        return read_attribute(directory, m->text, window, answer);
+    find_plain_files(directory, window);
+    return 0;
+}
+
+static int serve_volume_attributes(struct sandbox_requests *r, const struct sandbox_message *m,
+                                   struct sandbox_response *answer)
 {
     struct dc_err err = {0};
 
     if (r->volume.root < 0 && tree_open(r->job->spec.target_path, &r->volume, &err) != 0)
         return err.sys ? err.sys : EIO;
     r->volume.crosses_mounts = true;
-    return sandbox_serve_get_xattr(&r->volume, entry, r->window, answer);
+    return sandbox_serve_attributes(&r->volume, m, r->window, answer);
 }
 
 /* --- The target --- */
@@ -342,6 +362,7 @@ static bool is_request_allowed(const struct sandbox_requests *r, uint32_t type)
     case SANDBOX_OPEN_SHARED_BUFFER:
         return (fills || r->job->reads_directory) && !r->window;
     case SANDBOX_GET_ATTRIBUTE:
+    case SANDBOX_FIND_PLAIN_FILES:
         return r->window && r->job->reads_directory;
     case SANDBOX_OPEN_INPUT:
     case SANDBOX_TASK_OUTPUT:
@@ -398,7 +419,8 @@ static int do_request(struct sandbox_requests *r, const struct sandbox_message *
         errno = set_attribute(r, m->text, m->number);
         return -1;
     case SANDBOX_GET_ATTRIBUTE:
-        errno = get_attribute(r, m->text, answer);
+    case SANDBOX_FIND_PLAIN_FILES:
+        errno = serve_volume_attributes(r, m, answer);
         return -1;
     case SANDBOX_OPEN_INPUT:
         return sandbox_create_memfd(r->task.call->input, r->task.call->input_len);

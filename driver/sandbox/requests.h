@@ -45,10 +45,13 @@ void sandbox_requests_done(struct sandbox_requests *r);
 /* Returns the path of the file that the job reads, or NULL. The caller frees it. */
 char *sandbox_find_source_path(const struct sandbox_job *job);
 
-/* Serves SANDBOX_GET_ATTRIBUTE for `entry` below `directory`. Returns 0 or an errno value. */
-int sandbox_serve_get_xattr(struct tree *directory, const char *entry,
-                            struct sandbox_shared_buffer *window,
-                            struct sandbox_response *answer);
+/*
+ * Serves SANDBOX_GET_ATTRIBUTE or SANDBOX_FIND_PLAIN_FILES for files below `directory`. Returns
+ * 0 or an errno value.
+ */
+int sandbox_serve_attributes(struct tree *directory, const struct sandbox_message *m,
+                             struct sandbox_shared_buffer *window,
+                             struct sandbox_response *answer);
 
 /*
  * Closes the target of a finished job, and verifies that its still running child has closed it

@@ -146,14 +146,16 @@ static int serve_request(struct sandboxed_tree *t, struct call_context context,
                          struct dc_err *err)
 {
     const struct dc_pack_out *out = context.out;
+    const bool asks_for_attributes =
+        t->got.type == SANDBOX_GET_ATTRIBUTE || t->got.type == SANDBOX_FIND_PLAIN_FILES;
     struct sandbox_response answer;
     dc_autoclose int fd = -1;
 
     memset(&answer, 0, sizeof answer); /* Do not leak stack contents to the child. */
     if (t->got.type == SANDBOX_OPEN_SHARED_BUFFER && !t->window) {
         fd = sandbox_shared_buffer_open(&t->window);
-    } else if (t->got.type == SANDBOX_GET_ATTRIBUTE && t->window) {
-        answer.sys = sandbox_serve_get_xattr(&t->directory, t->got.text, t->window, &answer);
+    } else if (asks_for_attributes && t->window) {
+        answer.sys = sandbox_serve_attributes(&t->directory, &t->got, t->window, &answer);
     } else if (t->got.type == SANDBOX_OPEN_SPILL && context.may_spill &&
                t->spills++ < SANDBOX_SPILLS_MAX) {
         fd = dc_file_create_spill(t->spill_dir, t);

@@ -19,6 +19,12 @@ struct dc_target;
 struct dc_waker;
 struct io_uring_params;
 
+/* A question about several files of the source tree. See archive/plain_files.h. */
+struct dc_file_batch {
+    char paths[8 * PATH_MAX]; /* Each ends with a NUL. An empty one ends the list. */
+    uint64_t keys[128];       /* The answer for each path. */
+};
+
 /* Any thread may call these functions. Each blocks until the parent responds. */
 struct dc_broker {
     /*
@@ -43,6 +49,8 @@ struct dc_broker {
     int (*set_attribute)(const char *entry, const char *name, const void *value, size_t size);
     /* Reads an extended attribute in the source tree, like attribute_read_below(). */
     ssize_t (*get_attribute)(const char *entry, const char *name, char ret[XATTR_SIZE_MAX]);
+    /* Runs plain_files_find() on the source tree. Leaves the batch unchanged if it cannot. */
+    void (*find_plain_files)(struct dc_file_batch *batch);
 
     /*
      * Opens a fill's target. `path` comes from the fill's spec, and only identifies the fill

@@ -208,7 +208,8 @@ static int send_file(struct live_pack *p, const struct walk_entry *file, struct 
                                         .path = file->path,
                                         .link = p->link[0] ? p->link : NULL,
                                         .stat = &file->stat,
-                                        .left = &left};
+                                        .left = &left,
+                                        .ahead = file->ahead};
     if (live_file_open(&spec, p->buffer, f, err) == 0 &&
         live_file_checksum(f, p->watch, p->buffer, err) == 0 &&
         tar_entry_map_and_write_header(&f->entry, &p->writer, p->fs_traits, err) == 0 &&

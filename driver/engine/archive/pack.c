@@ -83,7 +83,8 @@ static int pack_entry(void *arg, struct walk_entry *file, struct dc_err *err)
                                         .path = file->path,
                                         .link = link[0] ? link : NULL,
                                         .stat = &file->stat,
-                                        .left = &p->left};
+                                        .left = &p->left,
+                                        .ahead = file->ahead};
     if (tar_entry_open(&spec, &e, err) != 0 ||
         tar_entry_map_and_write_header(&e, &p->writer, p->fs_traits, err) != 0)
         return -1;

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "archive/entry_path.h"
+#include "archive/plain_files.h"
 #include "base/system/file_system.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
@@ -33,6 +34,8 @@ struct read_ahead {
     struct dc_threads threads;
     bool has_started;
     uint64_t flushed; /* The value of `added` when a thread was last woken. */
+    uint64_t asked;   /* The parent has been asked about the files before this one. */
+    struct plain_files plain;
 
     struct dc_monitor monitor; /* Protects the fields below. */
     bool is_stopping;
@@ -176,4 +179,34 @@ void read_ahead_flush(struct read_ahead *r)
         (void)dc_threads_start(&r->threads, READ_AHEAD_THREADS);
     r->has_started = true;
     dc_monitor_wake_one(&r->monitor);
+}
+
+/* --- Attributes --- */
+
+/* Needs no lock, because only the caller's thread changes `added` and `paths`. */
+static void ask_about_next_files(struct read_ahead *r)
+{
+    struct dc_file_batch batch = {0};
+    size_t len = 0;
+
+    _Static_assert(READ_AHEAD_FILES <= DC_LEN(batch.keys), "each path has room for its key");
+    r->asked = r->added - DC_MIN(r->added - r->asked, READ_AHEAD_FILES);
+    for (; r->asked < r->added && len + PATH_MAX < sizeof batch.paths; r->asked++) {
+        const char *path = r->paths[r->asked % READ_AHEAD_FILES];
+        const size_t size = strlen(path) + 1;
+
+        memcpy(batch.paths + len, path, size);
+        len += size;
+    }
+    dc_broker()->find_plain_files(&batch);
+    plain_files_add(&r->plain, &batch);
+}
+
+bool read_ahead_is_plain(struct read_ahead *r, const char *path, const struct stat *st)
+{
+    if (!r || !dc_broker())
+        return false;
+    if (r->asked < r->added && !plain_files_contain(&r->plain, path, st))
+        ask_about_next_files(r);
+    return plain_files_contain(&r->plain, path, st);
 }

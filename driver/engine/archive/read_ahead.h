@@ -10,6 +10,8 @@
  * One thread owns the object. Every function accepts NULL, which means no read-ahead.
  */
 #pragma once
+#include <sys/stat.h>
+
 #include "archive/safe_paths.h"
 #include "base/num.h"
 
@@ -40,3 +42,10 @@ void read_ahead_free_at(struct read_ahead **r);
 void read_ahead_add(struct read_ahead *r, const char *path);
 /* Files are loaded in batches. This starts an incomplete one, if no more files follow soon. */
 void read_ahead_flush(struct read_ahead *r);
+
+/*
+ * Returns true if this version of an announced file is known to be plain (see plain_files.h).
+ * In a sandbox, this asks the parent about all announced files at once. Elsewhere, reading a
+ * file's attributes is cheap, and the result is false.
+ */
+bool read_ahead_is_plain(struct read_ahead *r, const char *path, const struct stat *st);

@@ -12,6 +12,7 @@
 
 #include "archive/omitted_items.h"
 #include "archive/pax_header.h"
+#include "archive/read_ahead.h"
 #include "decant/err.h"
 
 #define TAR_ENTRY_BLOCK 512u
@@ -32,6 +33,8 @@ struct tar_entry_spec {
     const char *link;         /* The target of a hard link, or NULL. */
     const struct stat *stat;  /* NULL if the caller has not read it. */
     struct dc_left_out *left; /* Records omitted attributes. May be NULL. */
+    /* If `path` was announced to this read-ahead, its attributes cost less. May be NULL. */
+    struct read_ahead *ahead;
 };
 
 /*

@@ -22,3 +22,5 @@ foreach(call calloc fchmod fchmodat fchownat fsetxattr fstatat fstatvfs ftruncat
 endforeach()
 decant_test(unit archive_sparse_map LINK decant_archive)
 target_link_options(test_archive_sparse_map PRIVATE -Wl,--wrap=lseek)
+decant_test(unit archive_read_ahead SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
+target_link_options(test_archive_read_ahead PRIVATE -Wl,--wrap=getdents64 -Wl,--wrap=openat -Wl,--wrap=posix_fadvise)

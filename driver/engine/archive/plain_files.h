@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/plain_files.h - finds out, for many files in one request, which are plain: they have
+ * no extended attribute, ACL or chattr(1) flag that an archive would store or report.
+ *
+ * A sandboxed reader cannot see trusted.*, so it has to ask its parent about every file. The
+ * parent answers with a key for each plain file, which hashes its path, inode number and ctime.
+ * If the file changes before the reader opens it, the key does not match.
+ */
+#pragma once
+#include <sys/stat.h>
+
+#include "archive/safe_paths.h"
+#include "base/system/sandbox_broker.h"
+
+/* A ctime is coarse, so a second change within this time might not alter it. */
+#define PLAIN_FILE_MIN_AGE_S 2
+
+/*
+ * The parent's side. Sets the key of each path in `batch`, or 0 if the file is not known to be
+ * plain. The batch is untrusted: lookups stay below `t`, and follow no symlinks.
+ */
+void plain_files_find(struct tree *t, int64_t now_s, struct dc_file_batch *batch);
+
+/* The reader's side: the recent keys. A key may displace another. Initialise it to zero. */
+struct plain_files {
+    uint64_t keys[16384];
+};
+
+/* Stores the keys of a batch that has been answered. */
+void plain_files_add(struct plain_files *p, const struct dc_file_batch *batch);
+bool plain_files_contain(const struct plain_files *p, const char *path, const struct stat *st);

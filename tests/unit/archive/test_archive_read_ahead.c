@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+/* archive/test_archive_read_ahead.c - what is read ahead, and how often the parent is asked. */
+#include <dirent.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/xattr.h>
+#include <time.h>
+
+#include "archive/pack.h"
+#include "archive/plain_files.h"
+#include "archive/tree_walk.h"
+#include "archive/xattrs.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
+#include "decant/cleanup.h"
+#include "lib/dir_fixture.h"
+#include "lib/skip.h"
+#include "lib/test.h"
+
+#define FILES 1000u
+
+static char dir[FIXTURE_DIR];
+static struct tree root;
+static _Atomic unsigned advised, files_opened, directories_read;
+static _Atomic off_t advised_bytes;
+static unsigned batches, single_requests;
+
+__typeof__(openat) __real_openat, __wrap_openat;
+__typeof__(posix_fadvise) __wrap_posix_fadvise;
+__typeof__(getdents64) __wrap_getdents64;
+
+int __wrap_openat(int at, const char *name, int flags, ...)
+{
+    files_opened += !(flags & (O_DIRECTORY | O_CREAT));
+    return __real_openat(at, name, flags, 0600);
+}
+
+int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
+{
+    (void)fd, (void)from;
+    advised_bytes += len;
+    advised += advice == POSIX_FADV_WILLNEED;
+    return 0;
+}
+
+ssize_t __wrap_getdents64(int fd, void *to, size_t len)
+{
+    (void)fd, (void)to, (void)len;
+    directories_read++;
+    return 0;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_dir(dir);
+    advised = files_opened = directories_read = 0;
+    advised_bytes = 0;
+    batches = single_requests = 0;
+    return tree_open(dir, &root, &(struct dc_err){0});
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    dc_broker_set(NULL);
+    tree_close(&root);
+    fixture_remove(dir);
+    return 0;
+}
+
+static int create_file(const char *name, size_t len)
+{
+    static const char bytes[2 * READ_AHEAD_FILE_BYTES];
+    const int fd = openat(root.root, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    assert_int_equal(dc_file_write_at(fd, bytes, len, 0), len);
+    return fd;
+}
+
+static void create_many_files(void)
+{
+    char name[16];
+
+    for (unsigned i = 0; i < FILES; i++) {
+        (void)snprintf(name, sizeof name, "%04u", i);
+        assert_int_equal(close(create_file(name, 1)), 0);
+    }
+}
+
+static void await_count(const _Atomic unsigned *count, unsigned least)
+{
+    const time_t until = time(NULL) + 60;
+
+    while (*count < least && time(NULL) < until)
+        (void)sched_yield();
+    assert_true(*count >= least);
+}
+
+/* Files are taken in order, so all have been taken once a directory after them is read. */
+static void load_files(enum read_ahead_mode mode, const char *const *paths)
+{
+    DC_AUTO(read_ahead_free_at) struct read_ahead *r = read_ahead_new(&root, mode);
+
+    directories_read = 0;
+    for (; *paths; paths++)
+        read_ahead_add(r, *paths);
+    read_ahead_add(r, ".");
+    read_ahead_flush(r);
+    await_count(&directories_read, 1);
+}
+
+/* --- Loading --- */
+
+TEST_WITH(only_the_start_of_regular_files_is_read, set_up, tear_down)
+{
+    static const char *const paths[] = {"./large", "./empty",      "./fifo",   "./link",
+                                        "./gone",  "./self/large", "../large", NULL};
+
+    assert_int_equal(close(create_file("large", 2 * READ_AHEAD_FILE_BYTES)), 0);
+    assert_int_equal(close(create_file("empty", 0)), 0);
+    assert_int_equal(mkfifoat(root.root, "fifo", 0600), 0);
+    assert_int_equal(symlinkat("large", root.root, "link"), 0);
+    assert_int_equal(symlinkat(".", root.root, "self"), 0);
+    load_files(READ_AHEAD_METADATA, paths);
+    assert_int_equal(files_opened, 0);
+    load_files(READ_AHEAD_CONTENTS, paths);
+    assert_int_equal(files_opened, 1);
+    assert_int_equal(advised_bytes, READ_AHEAD_FILE_BYTES);
+}
+
+TEST_WITH(preallocated_space_is_not_read, set_up, tear_down)
+{
+    dc_autoclose int fd = create_file("log", 8192);
+
+    if (!dc_fs_has_trait(fd, DC_FS_SEEKS_IN_PAGE_CACHE))
+        skip_as_not_applicable("the page cache does not affect the holes of this file system");
+    assert_int_equal(fallocate(fd, 0, 0, DC_MIB), 0);
+    load_files(READ_AHEAD_CONTENTS, (const char *const[]){"./log", NULL});
+    assert_int_equal(advised_bytes, 8192);
+}
+
+/* The visitor waits for the threads, so they never fall behind and drop a file. */
+static int check_distance(void *arg, struct walk_entry *e, struct dc_err *err)
+{
+    unsigned *visited = arg;
+
+    (void)err;
+    if (e->depth == 0)
+        return 0;
+    await_count(&advised, DC_MIN(*visited + READ_AHEAD_FILES / 2, FILES));
+    assert_true(advised <= *visited + READ_AHEAD_FILES);
+    (*visited)++;
+    return 0;
+}
+
+TEST_WITH(walk_reads_a_bounded_distance_ahead, set_up, tear_down)
+{
+    DC_AUTO(spool_done) struct spool names = spool_in_spill_dir(NULL);
+
+    create_many_files();
+    for (int is_sorted = 0; is_sorted < 2; is_sorted++) {
+        unsigned visited = 0;
+        const struct walk_spec walk = {.root = &root,
+                                       .visit = check_distance,
+                                       .arg = &visited,
+                                       .sorted_names = is_sorted ? &names : NULL,
+                                       .reads_ahead = READ_AHEAD_CONTENTS};
+
+        advised = 0;
+        assert_int_equal(tree_walk(&walk, &(struct dc_err){0}), 0);
+        assert_int_equal(visited, FILES);
+        assert_int_equal(advised, FILES);
+    }
+}
+
+/* --- Attributes --- */
+
+static int64_t get_later_time(void)
+{
+    return time(NULL) + PLAIN_FILE_MIN_AGE_S + 2;
+}
+
+static void answer_batch(struct dc_file_batch *batch)
+{
+    batches++;
+    plain_files_find(&root, get_later_time(), batch);
+}
+
+static ssize_t answer_request(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    single_requests++;
+    return attribute_read_below(&root, entry, name, ret);
+}
+
+static bool append_bytes(void *arg, const void *data, size_t len)
+{
+    return dc_buf_add(arg, data, len);
+}
+
+static void pack_directory(struct dc_buf *ret)
+{
+    char left_out[DC_LEFT_OUT_SIZE];
+
+    assert_int_equal(dc_pack_write(dir, NULL, &(struct dc_pack_out){append_bytes, ret},
+                                   left_out, &(struct dc_err){0}),
+                     0);
+}
+
+TEST_WITH(sandboxed_packer_asks_about_many_files_at_once, set_up, tear_down)
+{
+    static const struct dc_broker parent = {.get_attribute = answer_request,
+                                            .find_plain_files = answer_batch};
+    dc_autobuf struct dc_buf direct = DC_BUF(DC_GIB), sandboxed = DC_BUF(DC_GIB);
+    dc_autoclose int fd = create_file("0500", 1);
+
+    assert_int_equal(fsetxattr(fd, "user.a", "b", 1, 0), 0);
+    create_many_files();
+    pack_directory(&direct);
+    dc_broker_set(&parent);
+    pack_directory(&sandboxed);
+    assert_int_equal(direct.len, sandboxed.len);
+    assert_memory_equal(direct.data, sandboxed.data, direct.len);
+    assert_in_range(batches, 1, FILES / (READ_AHEAD_FILES / 2) + 1);
+    assert_in_range(single_requests, 3, FILES / 20); /* A few keys displace each other. */
+}
+
+static uint64_t find_key(const char *path, int64_t now_s, struct plain_files *known)
+{
+    struct dc_file_batch batch = {0};
+
+    memcpy(batch.paths, path, strlen(path));
+    plain_files_find(&root, now_s, &batch);
+    plain_files_add(known, &batch);
+    return batch.keys[0];
+}
+
+TEST_WITH(answer_holds_for_one_settled_version_of_a_file, set_up, tear_down)
+{
+    static struct plain_files known;
+    dc_autoclose int fd = create_file("file", 1);
+    struct stat st;
+
+    assert_int_equal(fstat(fd, &st), 0);
+    assert_int_equal(symlinkat(".", root.root, "self"), 0);
+    assert_int_equal(find_key("./self/file", get_later_time(), &known), 0);
+    assert_int_equal(find_key("..", get_later_time(), &known), 0);
+    assert_int_equal(find_key("./file", st.st_ctime + PLAIN_FILE_MIN_AGE_S, &known), 0);
+    assert_false(plain_files_contain(&known, "./file", &st));
+    assert_int_not_equal(find_key("./file", get_later_time(), &known), 0);
+    assert_true(plain_files_contain(&known, "./file", &st));
+    assert_false(plain_files_contain(&known, "./other", &st));
+    st.st_ctim.tv_nsec ^= 1;
+    assert_false(plain_files_contain(&known, "./file", &st));
+    /* Only root can set this, and it is reported as omitted. */
+    if (fsetxattr(fd, "trusted.other", "b", 1, 0) == 0)
+        assert_int_equal(find_key("./file", get_later_time(), &known), 0);
+}
