@@ -61,6 +61,8 @@ static const struct dc_opt push_options[] = {
            "Store only the blocks that differ from an earlier push. URL must end in "
            ".decant-chain. FOLDER is the directory or prefix of the earlier push, next to "
            "that of URL."),
+    OPTION(read_all, FLAG, "read-all", NULL,
+           "With --changes-since, also read the files whose timestamps show no change."),
     OPTION(source_id, STRING, "source-id", "NAME",
            "Identifies the disk that is backed up. Pruning counts the backups of each source "
            "separately. Default: this host's name and the path of DISK."),

@@ -70,7 +70,8 @@ struct copy_settings {
     bool single_request;
     uint64_t stall_timeout_s; /* 0 if not given. */
     unsigned compression;     /* enum copy_compression */
-    bool raw_disk;            /* Push DISK as a raw disk, regardless of its contents. */
+    bool read_all;
+    bool raw_disk; /* Push DISK as a raw disk, regardless of its contents. */
     struct dc_opt_list accepted_losses; /* For decant push. */
     unsigned file_format;               /* enum copy_file_format, for decant push. */
     const struct dc_opt *opts;          /* The selected command's option table. */

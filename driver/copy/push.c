@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/push.c - "decant push", which stores a disk in a bucket, directory or registry. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "base/err.h"
 #include "base/error_advice.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
 #include "base/system/files.h"
 #include "base/system/required_memory.h"
 #include "base/text/text.h"
@@ -460,6 +462,22 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
     copy_display_update(&c->display, &c->shown);
 }
 
+/*
+ * Only the first write to a clean page of a mapping sets a file's timestamps. Once the file
+ * system is flushed, every later write does. Without that, the next push reads everything.
+ */
+static struct dc_capture capture_directory(const struct push_command *c)
+{
+    dc_autoclose int dir = open(c->s->source, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const struct dc_capture now = {.time = dc_clock_wall_ms() / 1000,
+                                   .source = dc_capture_hash_id(c->source_id)};
+
+    if (dir < 0 || !is_push_to_chain(c->s) ||
+        (dc_fs_has_trait(dir, DC_FS_RELIABLE_CTIME) && syncfs(dir) != 0))
+        return (struct dc_capture){0};
+    return now;
+}
+
 static int run_push(struct push_command *c, struct dc_push_spec *spec,
                     struct dc_push_result *ret, struct dc_err *err)
 {
@@ -472,6 +490,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
                                  c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
                                  &stop, err) == 0) {
         spec->loop = c->loop;
+        spec->capture = capture_directory(c);
         copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
         rc = dc_push(&(struct dc_sandbox_options){.mode = (enum dc_sandboxing)c->s->sandboxing},
                      spec, ret, err);
@@ -503,6 +522,22 @@ static enum copy_exit get_push_exit_code(const struct dc_err *err)
     return code == COPY_EXIT_SOURCE || code == COPY_EXIT_IMAGE ? COPY_EXIT_TARGET : code;
 }
 
+static void print_read_summary(const struct dc_push_result *r)
+{
+    const struct dc_read_summary *s = &r->read;
+
+    if (s->full_read_reason[0])
+        copy_print_line(stdout, "  read      all %" PRIu64 " files: %s", s->files_read,
+                        s->full_read_reason);
+    else if (r->tree && r->unchanged + s->files_changed + s->files_recent > 0)
+        copy_print_line(stdout,
+                        "  read      %" PRIu64 " of %" PRIu64 " files: %" PRIu64
+                        " new or changed, %" PRIu64 " with recent timestamps, %" PRIu64
+                        " as neighbours or spot checks",
+                        s->files_read, s->files_read + s->files_skipped, s->files_changed,
+                        s->files_recent, s->files_read - s->files_changed - s->files_recent);
+}
+
 static void print_text(const struct copy_settings *s, const struct dc_push_spec *spec,
                        const struct dc_push_result *r)
 {
@@ -522,6 +557,7 @@ static void print_text(const struct copy_settings *s, const struct dc_push_spec 
     if (r->unchanged > 0)
         copy_print_line(stdout, "  unchanged %s more are in earlier objects of the chain",
                         dc_size_text(r->unchanged, size));
+    print_read_summary(r);
     copy_print_line(stdout, "  %s  %s", is_push_to_registry(s) ? "image   " : "checksum",
                     r->digest);
     if (r->version[0])
@@ -530,6 +566,16 @@ static void print_text(const struct copy_settings *s, const struct dc_push_spec 
     if (spec->lock.until_s > 0)
         copy_print_line(stdout, "  locked    until %s, in the mode %s", until,
                         spec->lock.compliance ? "compliance" : "governance");
+}
+
+static json_t *read_summary_json(const struct dc_read_summary *s)
+{
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:b}", "files", (json_int_t)s->files_read,
+                     "changed_files", (json_int_t)s->files_changed, "recent_files",
+                     (json_int_t)s->files_recent, "skipped_files", (json_int_t)s->files_skipped,
+                     "skipped_bytes", (json_int_t)s->bytes_skipped, "all_because",
+                     copy_text_json(s->full_read_reason), "hidden_change",
+                     s->found_hidden_change);
 }
 
 static json_t *result_json(const struct copy_settings *s, const struct dc_push_spec *spec,
@@ -542,14 +588,15 @@ static json_t *result_json(const struct copy_settings *s, const struct dc_push_s
     if (spec->lock.until_s > 0 && code == COPY_EXIT_OK)
         dc_clock_rfc3339(spec->lock.until_s * 1000, false, until);
     return json_pack(
-        "{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:i, s:f, s:o, s:b, s:o, s:o, s:o, s:o}",
+        "{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:i, s:f, s:o, s:b, s:o, s:o, s:o, s:o, s:o}",
         "result", copy_exit_name(code), "source", s->source, "target", s->target, "format",
         dc_export_format_name(spec->format), "disk", (json_int_t)p->disk_size, "sent",
         (json_int_t)p->sent, "resumed", (json_int_t)p->resumed, "unchanged",
         (json_int_t)r->unchanged, "retries", (int)p->retries, "seconds", seconds, "digest",
         copy_text_json(r->digest), "verified", s->verify && code == COPY_EXIT_OK, "left_out",
         copy_text_json(r->content.left_out), "version", copy_text_json(r->version),
-        "locked_until", copy_text_json(until), "error", copy_error_json(err, code));
+        "locked_until", copy_text_json(until), "read", read_summary_json(&r->read), "error",
+        copy_error_json(err, code));
 }
 
 enum copy_exit copy_run_push(const struct copy_settings *s)
@@ -559,6 +606,8 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
     struct dc_err err = {0};
     struct dc_push_spec spec = {.path = s->source,
                                 .changes_since = s->changes_since,
+                                .user = geteuid(),
+                                .reads_everything = s->read_all,
                                 .is_standalone = true,
                                 .source_id = c.source_id,
                                 .memory_bytes = s->memory,
@@ -584,6 +633,12 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
                         "decant push: storing a full backup, because the chain in %s cannot be "
                         "continued: %s",
                         s->changes_since, result.full_backup_reason);
+    if (result.read.found_hidden_change && code == COPY_EXIT_OK)
+        copy_print_line(stderr,
+                        "decant push: warning: a file has changed although its timestamps have "
+                        "not. This backup is correct, but earlier ones may have old contents. "
+                        "Add --read-all to the pushes of %s",
+                        s->source);
     if (c.lookalike && code == COPY_EXIT_OK)
         copy_print_line(stderr,
                         "decant push: the disk's content looks like another format; to restore "

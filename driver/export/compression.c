@@ -5,6 +5,7 @@
  */
 #include "export/compression.h"
 
+#include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <zlib.h>
@@ -39,14 +40,37 @@ const struct dc_packing dc_packing_gzip = {
 
 /* --- zstd frames with checksums --- */
 
-static void free_context(ZSTD_CCtx **c)
+/* Each thread keeps its context, since setting one up takes longer than a small piece. */
+static pthread_key_t context_key;
+static bool has_context_key;
+
+static void free_context(void *c)
 {
-    ZSTD_freeCCtx(*c);
+    (void)ZSTD_freeCCtx(c);
+}
+
+static void create_context_key(void)
+{
+    has_context_key = pthread_key_create(&context_key, free_context) == 0;
+}
+
+static ZSTD_CCtx *get_context(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    (void)pthread_once(&once, create_context_key);
+    ZSTD_CCtx *c = has_context_key ? pthread_getspecific(context_key) : NULL;
+    if (c || !has_context_key)
+        return c;
+    c = ZSTD_createCCtx();
+    if (c && pthread_setspecific(context_key, c) != 0)
+        free_context(dc_steal(c));
+    return c;
 }
 
 static int pack_zstd(const void *from, size_t len, void *to, size_t *ret, struct dc_err *err)
 {
-    DC_AUTO(free_context) ZSTD_CCtx *c = ZSTD_createCCtx();
+    ZSTD_CCtx *c = get_context();
 
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "zstd");

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "archive/safe_paths.h"
+#include "archive/virtual_tar.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
@@ -209,6 +210,21 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
                        "the disk ends at byte %" PRIu64 ", but its earlier size was %" PRIu64,
                        off + done, d->size);
     return dc_fail(err, DC_DEVICE, errno, "read the volume at %" PRIu64, off + done);
+}
+
+int dc_export_disk_read_isolated(const struct dc_export_disk *d, uint64_t off, void *to,
+                                 size_t len, struct dc_err *err)
+{
+    if (d->remote)
+        return dc_remote_disk_read_isolated(d->remote, off, to, len, err);
+    if (d->tree && d->tree->tar)
+        return dc_tar_file_read_isolated(d->tree->tar, off, to, len, err) == 0
+                   ? 0
+                   : tree_mark_read_error(err);
+    /* Pages that are requested like this do not start the kernel's own read-ahead. */
+    if (!d->tree)
+        (void)posix_fadvise(d->fd, (off_t)off, (off_t)len, POSIX_FADV_WILLNEED);
+    return dc_export_disk_read(d, off, to, len, err);
 }
 
 uint64_t dc_export_disk_hole_length(const struct dc_export_disk *d, uint64_t off)

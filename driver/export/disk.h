@@ -46,6 +46,9 @@ void dc_export_disk_close(struct dc_export_disk *d);
 /* Reads exactly len bytes. The range must lie within the disk. */
 int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, size_t len,
                         struct dc_err *err);
+/* The same for a range whose neighbours are not needed, so nothing is read ahead. */
+int dc_export_disk_read_isolated(const struct dc_export_disk *d, uint64_t off, void *to,
+                                 size_t len, struct dc_err *err);
 /*
  * Returns the length of the hole at off, or 0 if there is data or holes cannot be detected. off
  * must be less than the size.

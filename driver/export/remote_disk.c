@@ -105,6 +105,18 @@ int dc_remote_disk_read(struct dc_remote_disk *d, uint64_t off, void *to, size_t
     return 0;
 }
 
+int dc_remote_disk_read_isolated(struct dc_remote_disk *d, uint64_t off, void *to, size_t len,
+                                 struct dc_err *err)
+{
+    const struct dc_volume_call call = {
+        .operation = DC_VOLUME_READ_RANGE, .off = off, .limit = len, .cap = len};
+    struct dc_volume_reply reply;
+
+    if (d->channel->call(d->channel, &call, to, &reply, err) != 0)
+        return -1;
+    return reply.len == len ? 0 : dc_fail_invalid_reply("range of the volume", err);
+}
+
 int dc_remote_disk_check(struct dc_remote_disk *d, struct dc_err *err)
 {
     const struct dc_volume_call call = {.operation = DC_VOLUME_CHECK};

@@ -20,6 +20,9 @@ struct dc_volume_channel *dc_remote_disk_get_channel(struct dc_remote_disk *d);
 
 int dc_remote_disk_read(struct dc_remote_disk *d, uint64_t off, void *to, size_t len,
                         struct dc_err *err);
+/* Reads only this range, which has at most DC_VOLUME_CALL_MAX bytes. */
+int dc_remote_disk_read_isolated(struct dc_remote_disk *d, uint64_t off, void *to, size_t len,
+                                 struct dc_err *err);
 /* Returns how many zeros earlier reads have found at off. Does not block. */
 uint64_t dc_remote_disk_count_zeros(struct dc_remote_disk *d, uint64_t off);
 int dc_remote_disk_check(struct dc_remote_disk *d, struct dc_err *err);

@@ -15,6 +15,7 @@
 struct local_reader {
     struct dc_tree_reader base;
     const char *spill_dir;
+    const struct dc_member_hints *hints;
     char directory[];
 };
 
@@ -84,7 +85,8 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_ho
 {
     struct local_reader *own = get_local_reader(r);
 
-    if (dc_tar_file_open(own->directory, own->spill_dir, watch, &r->tar, err) != 0)
+    if (dc_tar_file_open_with_hints(own->directory, own->spill_dir, own->hints, watch, &r->tar,
+                                    err) != 0)
         return -1;
     *ret_size = dc_tar_file_size(r->tar);
     dc_left_out_text(dc_tar_file_left_out(r->tar), ret_left_out);
@@ -150,6 +152,7 @@ int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directo
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
     own->base.ops = &ops;
     own->spill_dir = opener ? opener->spill_dir : NULL;
+    own->hints = opener ? opener->hints : NULL;
     memcpy(own->directory, directory, size);
     *ret = &own->base;
     return 0;

@@ -10,6 +10,7 @@
  * it.
  */
 #pragma once
+#include "archive/member_hints.h"
 #include "archive/pack.h"
 #include "base/volume/export_cancel.h"
 #include "export/tar_block_boundaries.h"
@@ -59,6 +60,8 @@ struct dc_tree_opener {
     const void *arg;
     /* Without open(), where a long list of files goes. NULL means $TMPDIR or /var/tmp. */
     const char *spill_dir;
+    /* Without open(), optionally the files that list() need not open. */
+    const struct dc_member_hints *hints;
     /* If set, export/disk.h reads the volume through this channel, and ignores its path. */
     struct dc_volume_channel *remote;
 };

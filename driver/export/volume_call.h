@@ -26,6 +26,8 @@ enum dc_volume_operation {
     DC_VOLUME_DESCRIBE,
     /* Returns data at `off` or else the run of `zeros` there. Neither is empty. */
     DC_VOLUME_READ,
+    /* Returns the `limit` bytes at `off`, and reads nothing else. */
+    DC_VOLUME_READ_RANGE,
     /*
      * Splits a tree into at most `limit` blocks. The data is the part at `off` of a list of
      * `total` bytes: the `starts` of a struct dc_tree_cuts, in little-endian order.
@@ -38,6 +40,11 @@ enum dc_volume_operation {
      * number `off` of `total`. See push/table_recorder.h.
      */
     DC_VOLUME_RECORD,
+    /*
+     * Lists the members of a tree's archive, starting with number `off` of `total`. See
+     * push/incremental/member_listing.h.
+     */
+    DC_VOLUME_LIST,
     /*
      * Returns the next frames of a live volume, like dc_live_stream_read(). Such a volume
      * supports no other way of reading.

@@ -34,7 +34,7 @@
  * A fill needs one spill file, plus one for each of its at most three restarts. Listing a tree
  * needs five, and its table one more.
  */
-#define SANDBOX_SPILLS_MAX 8
+#define SANDBOX_SPILLS_MAX 9
 
 /*
  * The child's file descriptors. 0 is the source if that is a stream. 1 and 2 are a pipe to the

@@ -110,7 +110,6 @@ static void spoil_records(const char *fault, response *r)
     if (!is(fault, "records-endless") && !is(fault, "records-large"))
         return;
     dc_table_add_entry(&records, &e);
-    dc_table_add_number(&records, 0);
     set_bytes(&r->data, records.data, records.len);
     r->ready = false;
 }

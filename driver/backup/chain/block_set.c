@@ -26,21 +26,37 @@ static int compare_blocks(const struct dc_block_set *s, const struct dc_chain_bl
 
 static int compare_for_sorting(const void *a, const void *b, void *set)
 {
-    return compare_blocks(set, a, b);
+    const struct dc_block_set *s = set;
+
+    return compare_blocks(s, &s->blocks[*(const uint32_t *)a],
+                          &s->blocks[*(const uint32_t *)b]);
 }
 
-void dc_block_set_take(struct dc_chain_index *from, struct dc_block_set *ret)
+int dc_block_set_take(struct dc_chain_index *from, struct dc_block_set *ret, struct dc_err *err)
 {
-    *ret = (struct dc_block_set){from->blocks, from->n_blocks, from->has_content_key};
+    uint32_t *sorted = calloc(from->n_blocks + 1, sizeof *sorted);
+
+    if (!sorted)
+        return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    *ret = (struct dc_block_set){from->blocks, sorted, from->n_blocks, from->has_content_key};
     from->blocks = NULL;
     from->n_blocks = from->capacity = 0;
-    if (ret->n > 0)
-        qsort_r(ret->blocks, ret->n, sizeof *ret->blocks, compare_for_sorting, ret);
+    for (uint32_t i = 0; i < ret->n; i++)
+        sorted[i] = i;
+    qsort_r(sorted, ret->n, sizeof *sorted, compare_for_sorting, ret);
+    return 0;
+}
+
+bool dc_block_set_has_at(const struct dc_block_set *s, size_t i,
+                         const struct dc_chain_block *other)
+{
+    return compare_checksums(s, &s->blocks[i], other) == 0;
 }
 
 void dc_block_set_done(struct dc_block_set *s)
 {
     free(s->blocks);
+    free(s->sorted);
     *s = (struct dc_block_set){0};
 }
 
@@ -53,14 +69,14 @@ static const struct dc_chain_block *find_first_block_from(const struct dc_block_
     for (size_t end = s->n; first < end;) {
         const size_t middle = first + (end - first) / 2;
 
-        if (compare_blocks(s, &s->blocks[middle], from) < 0)
+        if (compare_blocks(s, &s->blocks[s->sorted[middle]], from) < 0)
             first = middle + 1;
         else
             end = middle;
     }
-    if (first == s->n || compare_checksums(s, &s->blocks[first], from) != 0)
+    if (first == s->n || !dc_block_set_has_at(s, s->sorted[first], from))
         return NULL;
-    return &s->blocks[first];
+    return &s->blocks[s->sorted[first]];
 }
 
 const struct dc_chain_block *dc_block_set_find(const struct dc_block_set *s,

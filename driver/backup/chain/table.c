@@ -28,6 +28,7 @@ static void add_stat(struct dc_buf *to, const char *name, const struct dc_file_s
 int dc_table_head_write(const struct dc_table_head *h, struct dc_buf *ret, struct dc_err *err)
 {
     const struct dc_backup_record *r = &h->record;
+    const struct dc_capture *c = &h->capture;
     const size_t start = ret->len;
     char checksum[DC_SHA256_HEX];
 
@@ -40,6 +41,11 @@ int dc_table_head_write(const struct dc_table_head *h, struct dc_buf *ret, struc
         add_stat(ret, "disk-file", &r->file);
         add_stat(ret, "directory", &r->directory);
     }
+    if (c->source != 0)
+        (void)dc_buf_addf(
+            ret,
+            "capture %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32 " %" PRIu32 "\n",
+            (uint64_t)c->time, c->source, c->snapshot, c->reader, c->block_pieces, c->turn);
     for (size_t i = 0; i < DC_TABLE_SECTIONS; i++)
         (void)dc_buf_addf(ret, "%s %" PRIu64 " %s\n", sections[i], h->sections[i].len,
                           h->sections[i].sha256);
@@ -132,6 +138,19 @@ static void take_record(struct words *w, struct dc_backup_record *r)
     }
 }
 
+static void take_capture(struct words *w, struct dc_capture *c)
+{
+    if (!dc_starts_with(w->at, "capture "))
+        return;
+    take_name(w, "capture");
+    c->time = (int64_t)take_decimal(w, INT64_MAX);
+    c->source = take_decimal(w, UINT64_MAX);
+    c->snapshot = take_decimal(w, UINT64_MAX);
+    c->reader = take_decimal(w, UINT64_MAX);
+    c->block_pieces = (uint32_t)take_decimal(w, UINT32_MAX);
+    c->turn = (uint32_t)take_decimal(w, UINT32_MAX);
+}
+
 int dc_table_head_parse(const char *text, struct dc_table_head *ret, size_t *ret_len,
                         struct dc_err *err)
 {
@@ -147,6 +166,7 @@ int dc_table_head_parse(const char *text, struct dc_table_head *ret, size_t *ret
     take_name(&w, "index");
     take_checksum(&w, h.index_sha256);
     take_record(&w, &h.record);
+    take_capture(&w, &h.capture);
     for (size_t i = 0; i < DC_TABLE_SECTIONS; i++) {
         take_name(&w, sections[i]);
         h.sections[i].len = take_decimal(&w, INT64_MAX);
@@ -182,17 +202,27 @@ int dc_table_head_parse(const char *text, struct dc_table_head *ret, size_t *ret
     X(uint64_t, inode)         \
     X(uint64_t, size)          \
     X(uint64_t, archive_bytes) \
-    X(uint64_t, content)
+    X(uint64_t, content)       \
+    X(uint64_t, space)         \
+    X(uint32_t, header_bytes)  \
+    X(uint64_t, fingerprint)
+
+#define NUMBER_MAX 10
+
+/* Returns the position after the number. */
+static uint8_t *put_number(uint8_t *at, uint64_t n)
+{
+    for (; n >= 0x80; n >>= 7)
+        *at++ = (uint8_t)(n | 0x80);
+    *at = (uint8_t)n;
+    return at + 1;
+}
 
 void dc_table_add_number(struct dc_buf *to, uint64_t n)
 {
-    uint8_t bytes[10];
-    size_t len = 0;
+    uint8_t bytes[NUMBER_MAX];
 
-    for (; n >= 0x80; n >>= 7)
-        bytes[len++] = (uint8_t)(n | 0x80);
-    bytes[len++] = (uint8_t)n;
-    (void)dc_buf_add(to, bytes, len);
+    (void)dc_buf_add(to, bytes, (size_t)(put_number(bytes, n) - bytes));
 }
 
 bool dc_table_take_number(const char **at, const char *end, uint64_t *ret)
@@ -213,9 +243,12 @@ bool dc_table_take_number(const char **at, const char *end, uint64_t *ret)
 
 void dc_table_add_entry(struct dc_buf *to, const struct dc_table_entry *e)
 {
-#define ADD(type, field) dc_table_add_number(to, (uint64_t)e->field);
-    ENTRY_NUMBERS(ADD)
-#undef ADD
+    uint8_t numbers[DC_TABLE_ENTRY_MAX - 2 * PATH_MAX], *at = numbers;
+
+#define PUT(type, field) at = put_number(at, (uint64_t)e->field);
+    ENTRY_NUMBERS(PUT)
+#undef PUT
+    (void)dc_buf_add(to, numbers, (size_t)(at - numbers));
     (void)dc_buf_add(to, e->path, strlen(e->path) + 1);
     (void)dc_buf_add(to, e->link, strlen(e->link) + 1);
 }

@@ -39,11 +39,25 @@ struct dc_backup_record {
     struct dc_file_stat file, directory;
 };
 
+/* Where a backup's contents come from. The IDs are hashes, and are 0 if they are unknown. */
+struct dc_capture {
+    /* No later than the moment at which the contents were captured, in seconds since 1970. */
+    int64_t time;
+    uint64_t source;   /* The storage that the workload writes to. */
+    uint64_t snapshot; /* The CSI snapshot that was read. */
+    uint64_t reader;   /* What decides the bytes of a tar header, apart from its file. */
+    /* The number of pieces in each block of a tar archive. */
+    uint32_t block_pieces;
+    /* Selects the data that this backup has read although it seemed unchanged. */
+    uint32_t turn;
+};
+
 enum dc_table_section { DC_TABLE_FILES, DC_TABLE_PAGES, DC_TABLE_BLOCKS, DC_TABLE_SECTIONS };
 
 struct dc_table_head {
     char index_sha256[DC_SHA256_HEX]; /* Of the index that the table belongs to, as stored. */
     struct dc_backup_record record;
+    struct dc_capture capture; /* Stored only if its source is known. */
     /* `files` and `pages` are empty for a disk, and if there were too many files to list. */
     struct {
         uint64_t len;
@@ -73,6 +87,10 @@ struct dc_table_entry {
     /* Checksums that are 0 for none. A hard link has none. See archive/file_record.h. */
     uint64_t content, access_acl, default_acl, attributes;
     uint64_t archive_bytes; /* The length of its header, data and padding in the archive. */
+    uint64_t space;         /* Its share of the record's `space`. */
+    /* Both are 0 if a later backup must read the file again. See archive/member_list.h. */
+    uint32_t header_bytes;
+    uint64_t fingerprint;
 };
 
 /* Appends the head's text. */

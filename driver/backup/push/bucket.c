@@ -219,10 +219,9 @@ static unsigned count_threads(const struct dc_push_spec *s)
     return (unsigned)DC_MIN(dc_count_processors(), DC_MAX(affordable, (uint64_t)1));
 }
 
-static int open_push(struct dc_bucket_push *p, struct dc_err *err)
+static int open_store(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
-    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
     const struct dc_store_access access = {.loop = s->loop,
                                            .spec = &s->to,
                                            .max_tries = s->max_tries,
@@ -234,7 +233,17 @@ static int open_push(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->prefix = dc_store_get_prefix(p->store);
     p->to = (struct dc_resumable_upload){.prefix = &p->prefix, .name = p->store->name};
-    const struct dc_tree_opener opener = {.spill_dir = s->spill_dir, .remote = s->remote};
+    return 0;
+}
+
+static int open_source(struct dc_bucket_push *p, struct dc_err *err)
+{
+    const struct dc_push_spec *s = p->spec;
+    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
+    const struct dc_tree_opener opener = {.spill_dir = s->spill_dir,
+                                          .hints = dc_skipping_get_hints(&p->skipping),
+                                          .remote = s->remote};
+
     if (dc_disk_file_open(s->path, &opener, s->format, s->content, &watch, &p->file, err) !=
             0 ||
         dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
@@ -250,7 +259,8 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
 {
     const bool chain = dc_chain_is_index(p->spec->to.url);
 
-    if (open_push(p, err) == 0 && (!chain || dc_push_begin_chain(p, err) == 0) &&
+    if (open_store(p, err) == 0 && (!chain || dc_push_read_base(p, err) == 0) &&
+        open_source(p, err) == 0 && (!chain || dc_push_begin_chain(p, err) == 0) &&
         push_parts(p, err) == 0 && chain)
         (void)dc_push_end_chain(p, err);
     if (err->kind == DC_OK)
@@ -258,6 +268,9 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     else
         p->result.digest[0] = '\0';
     dc_part_reader_free(p->reader);
+    p->must_read_everything =
+        err->kind == DC_CHANGED && dc_skipping_has_failed(&p->skipping, &p->file.disk.disk);
+    p->result.read = p->skipping.summary;
     dc_multipart_done(&p->to.upload);
     dc_multipart_done(&p->sent);
     dc_encrypted_stream_done(&p->sealed);
@@ -269,6 +282,7 @@ static void run_push(struct dc_bucket_push *p, struct dc_err *err)
     dc_push_marker_done(&p->marker);
     dc_replaced_backup_done(&p->old);
     dc_disk_file_close(&p->file);
+    dc_skipping_done(&p->skipping);
     dc_store_close(&p->store);
     free(p->blocks);
 }
@@ -277,12 +291,22 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
                       struct dc_err *err)
 {
     struct dc_bucket_push p = {.spec = spec};
+    struct dc_read_summary failed_skipping = {0};
+    bool replaces = false;
 
-    run_push(&p, err);
-    if (p.must_start_again) {
-        dc_err_clear(err);
-        p = (struct dc_bucket_push){.spec = spec, .existing = DC_REPLACES_OBJECT};
+    /* Each of the two causes leads to one more attempt at most. */
+    for (;;) {
+        dc_skipping_init(&p.skipping, spec, &failed_skipping);
         run_push(&p, err);
+        if (p.must_read_everything)
+            failed_skipping = p.result.read;
+        else if (p.must_start_again && !replaces)
+            replaces = true;
+        else
+            break;
+        dc_err_clear(err);
+        p = (struct dc_bucket_push){
+            .spec = spec, .existing = replaces ? DC_REPLACES_OBJECT : DC_MAY_KEEP_OBJECT};
     }
     p.result.progress.wait_reason = "";
     (void)snprintf(p.result.full_backup_reason, sizeof p.result.full_backup_reason, "%s",

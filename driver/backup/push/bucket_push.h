@@ -13,6 +13,7 @@
 #include "push/encrypted_stream.h"
 #include "push/incremental/base_backup.h"
 #include "push/incremental/changed_blocks.h"
+#include "push/incremental/skipping.h"
 #include "push/live/live_blocks.h"
 #include "push/ownership/standalone.h"
 #include "push/part_reader.h"
@@ -37,9 +38,11 @@ struct dc_bucket_push {
     struct dc_multipart sent; /* The size and checksum of each part, wherever it came from. */
     /* What happens to an object that an interrupted push has completed. */
     enum { DC_MAY_KEEP_OBJECT, DC_COMPARES_OBJECT, DC_REPLACES_OBJECT } existing;
-    bool must_start_again; /* The existing object turned out to be different. */
+    bool must_start_again;     /* The existing object turned out to be different. */
+    bool must_read_everything; /* Something that it has skipped may have changed. */
     /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
     struct dc_changed_blocks changes;
+    struct dc_skipping skipping;
     struct dc_live_blocks live;     /* Replaces `changes` for a volume that is in use. */
     struct dc_table_recorder table; /* Zeroed unless the push is to a chain. */
     /* Encrypts `file` or `changes`. Zeroed without encryption. */
@@ -91,7 +94,9 @@ int dc_push_check_target(const struct dc_bucket_push *p, struct dc_err *err);
 
 /* --- chain_steps.c --- */
 
-/* Reads the base backup, and chooses the name of the data object. */
+/* Reads the base backup. This comes before the scan of a tree, which needs the base's table. */
+int dc_push_read_base(struct dc_bucket_push *p, struct dc_err *err);
+/* Chooses the name of the data object, and the blocks to read. */
 int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err);
 /* Lists the chain's objects in a marker, unless an export has done so. */
 int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err);

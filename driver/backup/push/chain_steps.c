@@ -70,14 +70,11 @@ static int check_base_index(const struct dc_bucket_push *p, struct dc_err *err)
         p->base);
 }
 
-int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
+int dc_push_read_base(struct dc_bucket_push *p, struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
     const struct dc_push_spec *s = p->spec;
-    const char *ending = s->format == DC_EXPORT_GZIP ? ".gz" : ".zst";
-    char whole_ending[16];
 
-    if (!p->file.compressors)
+    if (s->format != DC_EXPORT_GZIP && s->format != DC_EXPORT_ZSTD)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "incremental backups must be compressed with zstd or gzip");
     p->versions = (struct dc_base_versions){.on_verified = on_base_verified, .arg = p};
@@ -88,6 +85,17 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     if (p->base && dc_base_index_read(&p->prefix, p->base, &p->index, &p->versions,
                                       &p->new_chain, err) != 0)
         return -1;
+    return dc_skipping_load_table(&p->skipping, &p->prefix, &p->index, p->versions.index_sha256,
+                                  err);
+}
+
+int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
+{
+    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
+    const struct dc_push_spec *s = p->spec;
+    const char *ending = s->format == DC_EXPORT_GZIP ? ".gz" : ".zst";
+    char whole_ending[16];
+
     if (dc_push_is_live(p) && p->index.n_blocks > 0 && p->index.block_bytes == 0) {
         (void)dc_fail(&p->new_chain, DC_UNSUPPORTED, 0,
                       "a live backup cannot continue an index of version 1 or 2");
@@ -109,7 +117,10 @@ int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err)
     if (dc_push_is_live(p))
         return dc_live_blocks_init(&p->live, &p->file, &p->index, &p->table, id, s->spill_dir,
                                    err);
-    return dc_changed_blocks_init(&p->changes, &p->file, &p->index, &p->table, id, &watch, err);
+    if (dc_changed_blocks_init(&p->changes, &p->file, &p->index, &p->table, id, &watch, err) !=
+        0)
+        return -1;
+    return dc_skipping_plan(&p->skipping, &p->changes, &p->table, &watch, err);
 }
 
 int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err)
@@ -211,6 +222,7 @@ static void report_live_archive(struct dc_bucket_push *p)
 
     p->live.bytes_done = p->result.progress.disk_size = a->size;
     p->result.unchanged = p->live.unchanged;
+    p->skipping.summary.full_read_reason[0] = '\0';
     memcpy(p->result.content.left_out, a->left_out, sizeof a->left_out);
 }
 
@@ -235,6 +247,7 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
+    dc_skipping_summarise(&p->skipping, &p->table);
     if (dc_push_is_live(p))
         report_live_archive(p);
     dc_push_report_progress(p);

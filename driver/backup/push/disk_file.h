@@ -68,7 +68,7 @@ struct dc_file_position dc_disk_file_position(const void *arg);
 
 struct dc_part_rereader {
     const struct dc_disk_file *file;
-    const struct dc_piece_set *only; /* If not NULL, the stream contains only these pieces. */
+    const struct dc_bit_set *only; /* If not NULL, the stream contains only these pieces. */
 
     /* --- Private --- */
     uint64_t at; /* The next byte offset in an uncompressed format. */

@@ -6,10 +6,9 @@
  * All queues of a push share one set of compressors. Each queue is used by one thread.
  */
 #pragma once
-#include <stdatomic.h>
-
 #include "base/crypto/digest.h"
 #include "export/exported_file.h"
+#include "push/bit_set.h"
 
 struct dc_piece {
     uint64_t number;
@@ -35,25 +34,20 @@ void dc_compressors_free(struct dc_compressors *c);
 unsigned dc_compressors_count_slots(const struct dc_compressors *c);
 /* Returns a piece of zeros. Its number is meaningless. */
 const struct dc_piece *dc_compressors_get_zeros(const struct dc_compressors *c);
-
-/* --- A set of pieces, to which one thread adds while others read it --- */
-
-struct dc_piece_set {
-    _Atomic uint64_t *words;
-};
-
-int dc_piece_set_init(struct dc_piece_set *s, uint64_t pieces, struct dc_err *err);
-void dc_piece_set_done(struct dc_piece_set *s); /* Accepts a zeroed struct. */
-void dc_piece_set_add(struct dc_piece_set *s, uint64_t first, uint64_t end);
+/* Lets all queues take these pieces for zeros without reading them. `zeros` is borrowed. */
+void dc_compressors_set_zeros(struct dc_compressors *c, const struct dc_bit_set *zeros);
 
 /* --- Queues --- */
 
 /* Set the public fields, zero the rest, and call dc_piece_queue_start(). */
 struct dc_piece_queue {
     struct dc_compressors *compressors;
-    /* The pieces in progress, including the one last taken. Each needs DC_PACKING_MAX bytes. */
+    /*
+     * Each slot holds a piece in progress or the one last taken, or several small ones, and
+     * needs DC_PACKING_MAX bytes.
+     */
     unsigned n_slots;
-    const struct dc_piece_set *only; /* If not NULL, other pieces are skipped. */
+    const struct dc_bit_set *only; /* If not NULL, other pieces are skipped. */
     /*
      * Optional. Called on any thread with an uncompressed piece, which is returned as it is if
      * this sets *compresses to false.

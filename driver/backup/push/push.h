@@ -13,11 +13,13 @@
 
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
+#include "base/volume/read_summary.h"
 #include "chain/table.h"
 #include "decant/err.h"
 #include "decant/source.h"
 #include "export/exported_file.h"
 #include "net/loop.h"
+#include "push/incremental/capture.h"
 #include "store/object.h"
 
 struct dc_push_progress {
@@ -73,6 +75,14 @@ struct dc_push_spec {
      * a full backup.
      */
     const char *changes_since;
+    /*
+     * Where the contents come from. Set `time`, `source` and `snapshot`. If it is zeroed, this
+     * push and the next one read everything.
+     */
+    struct dc_capture capture;
+    struct dc_changed_units changes;
+    uint32_t user; /* Who reads the files, which decides the attributes that are visible. */
+    bool reads_everything; /* Even what seems unchanged. */
     /* No VolumeExport has reserved the directory. See push/ownership/standalone.h. */
     bool is_standalone;
     /*
@@ -125,6 +135,7 @@ struct dc_push_result {
     char version[DC_VERSION_SIZE];
     /* Why `changes_since` could not be used as the base, or "". */
     char full_backup_reason[512];
+    struct dc_read_summary read;
 };
 
 /*

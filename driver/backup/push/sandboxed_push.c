@@ -29,7 +29,10 @@ struct push_parameters {
     struct dc_object_lock lock;
     unsigned connections, max_tries;
     enum dc_read_back_mode read_back;
-    bool continues, is_standalone, is_remote;
+    struct dc_capture capture;
+    struct dc_changed_units changes; /* Its bitmap follows this struct. */
+    uint32_t user;
+    bool continues, is_standalone, is_remote, reads_everything;
     char disk_name[32], source_id[DC_SOURCE_ID_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
@@ -105,6 +108,10 @@ static int push_volume(const struct dc_task_call *call, struct dc_volume_channel
                                 .disk_name = o->disk_name,
                                 .to = call->server,
                                 .changes_since = o->continues ? o->changes_since : NULL,
+                                .capture = o->capture,
+                                .changes = o->changes,
+                                .user = o->user,
+                                .reads_everything = o->reads_everything,
                                 .is_standalone = o->is_standalone,
                                 .source_id = o->source_id,
                                 .lock = o->lock,
@@ -120,6 +127,7 @@ static int push_volume(const struct dc_task_call *call, struct dc_volume_channel
     struct dc_push_result result;
 
     c.bytes_per_s = &spec.to.bytes_per_s;
+    spec.changes.bitmap = (const uint8_t *)(o + 1);
     const int rc = dc_source_has_trait(&spec.to, DC_TRAIT_LAYERS)
                        ? dc_push_to_registry(&spec, &result, err)
                        : dc_push_to_bucket(&spec, &result, err);
@@ -203,6 +211,8 @@ static bool validate_result(const struct dc_buf *output, struct dc_push_result *
         !dc_task_check_flag(&r.record.has_disk_file) ||
         !dc_task_check_text(r.content.left_out, sizeof r.content.left_out) ||
         !dc_task_check_text(r.full_backup_reason, sizeof r.full_backup_reason) ||
+        !dc_task_check_flag(&r.read.found_hidden_change) ||
+        !dc_task_check_text(r.read.full_read_reason, sizeof r.read.full_read_reason) ||
         !dc_task_check_text(r.digest, sizeof r.digest) ||
         !dc_task_check_text(r.version, sizeof r.version) ||
         (r.digest[0] && !dc_oci_digest_valid(r.digest)) ||
@@ -220,6 +230,10 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     struct push_parameters order = {.format = spec->format,
                                     .content = spec->content,
                                     .disk_kind = spec->disk_kind,
+                                    .capture = spec->capture,
+                                    .changes = spec->changes,
+                                    .user = spec->user,
+                                    .reads_everything = spec->reads_everything,
                                     .is_standalone = spec->is_standalone,
                                     .is_remote = spec->remote_socket != NULL,
                                     .lock = spec->lock,
@@ -233,13 +247,11 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
                                 .channel = spec->remote_socket,
                                 .spill_dir = options->spill_dir,
                                 .memory_bytes = spec->memory_bytes,
-                                .input = &order,
-                                .input_len = sizeof order,
                                 .stopped = is_stopped,
                                 .ask = answer_child,
                                 .get_rate_limit = get_rate_limit,
                                 .arg = &p};
-    dc_autobuf struct dc_buf output = {0};
+    dc_autobuf struct dc_buf input = DC_BUF(sizeof order + spec->changes.len), output = {0};
 
     call.server.bytes_per_s = get_rate_limit(&p);
     (void)snprintf(order.disk_name, sizeof order.disk_name, "%s", spec->disk_name);
@@ -249,6 +261,12 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
         (void)snprintf(order.changes_since, sizeof order.changes_since, "%s",
                        spec->changes_since);
     *ret = (struct dc_push_result){.progress.wait_reason = ""};
+    order.changes.bitmap = NULL; /* The child must not learn the parent's addresses. */
+    if (!dc_buf_add(&input, &order, sizeof order) ||
+        (spec->changes.len > 0 && !dc_buf_add(&input, spec->changes.bitmap, spec->changes.len)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "export");
+    call.input = input.data;
+    call.input_len = input.len;
     const int rc = dc_task_run(options, &dc_push_task, &call, &output, err);
     if (!validate_result(&output, ret) && rc == 0)
         return dc_task_refuse_output(err);

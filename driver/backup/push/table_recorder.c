@@ -62,11 +62,10 @@ void dc_table_recorder_done(struct dc_table_recorder *r)
 }
 
 static int add_entry(struct dc_table_recorder *r, const struct dc_table_entry *e,
-                     uint64_t space, struct dc_err *err)
+                     struct dc_err *err)
 {
     if (r->records) {
         dc_table_add_entry(r->records, e);
-        dc_table_add_number(r->records, space);
         if (r->records->failed)
             return dc_fail(err, DC_NO_MEMORY, 0, "table of files");
     } else if (dc_table_writer_add_entry(r->writer, e, err) != 0) {
@@ -74,7 +73,39 @@ static int add_entry(struct dc_table_recorder *r, const struct dc_table_entry *e
     }
     r->record.entries++;
     r->record.inodes += !e->is_hard_link;
-    r->record.space += space;
+    r->record.space += e->space;
+    r->regular_files += S_ISREG(e->mode);
+    r->recorded_end += e->archive_bytes;
+    return 0;
+}
+
+static int add_read_entry(struct dc_table_recorder *r, const struct dc_table_entry *e,
+                          struct dc_err *err)
+{
+    if (r->unchanged &&
+        dc_unchanged_files_compare(r->unchanged, r->record.entries, e, err) != 0)
+        return -1;
+    return add_entry(r, e, err);
+}
+
+/* Copies the next entries from the base, up to one whose file has to be read. */
+static int copy_unchanged_entries(struct dc_table_recorder *r,
+                                  const struct dc_export_cancel_hook *watch, struct dc_err *err)
+{
+    const struct dc_table_entry *e;
+
+    while (r->unchanged) {
+        if (dc_export_check_cancelled(watch, err) != 0 ||
+            dc_unchanged_files_take_entry(r->unchanged, r->record.entries, r->recorded_end, &e,
+                                          err) != 0)
+            return -1;
+        if (!e)
+            break;
+        if (add_entry(r, e, err) != 0)
+            return -1;
+        if (r->remote)
+            memcpy(r->last_path, e->path, strlen(e->path) + 1);
+    }
     return 0;
 }
 
@@ -90,6 +121,8 @@ static int open_file(struct dc_table_recorder *r, struct dc_err *err)
                             &r->file, err) != 0)
         return -1;
     e->archive_bytes = l->member.end - l->member.start;
+    e->fingerprint = l->member.fingerprint;
+    e->header_bytes = e->fingerprint ? (uint32_t)(l->member.content - l->member.start) : 0;
     if (l->link)
         dc_file_record_set_hard_link(&r->file, dc_file_record_get_path(l->link));
     return 0;
@@ -100,9 +133,9 @@ static int add_file(struct dc_table_recorder *r, struct dc_err *err)
 {
     if (r->file.fd >= 0 && fstat(r->file.fd, &r->file.stat) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat a file of the volume");
+    r->file.entry.space = dc_file_record_estimate_space(&r->file, r->listed.name);
     if (dc_tar_cursor_check_unchanged(r->cursor, &r->file.stat, err) != 0 ||
-        add_entry(r, &r->file.entry, dc_file_record_estimate_space(&r->file, r->listed.name),
-                  err) != 0)
+        add_read_entry(r, &r->file.entry, err) != 0)
         return -1;
     dc_file_record_close(&r->file);
     r->is_open = false;
@@ -135,7 +168,11 @@ static int record_local_files(struct dc_table_recorder *r, uint64_t end,
 {
     char shown[ENTRY_PATH_SHOW];
 
-    while (r->record.entries < r->files && !is_reply_full(r)) {
+    while (!is_reply_full(r)) {
+        if (!r->is_open && copy_unchanged_entries(r, watch, err) != 0)
+            return -1;
+        if (r->record.entries >= r->files)
+            break;
         if (dc_export_check_cancelled(watch, err) != 0 ||
             (!r->is_open &&
              dc_tar_cursor_get(r->cursor, r->record.entries, &r->listed, err) != 0))
@@ -174,12 +211,11 @@ int dc_table_recorder_write_records(struct dc_table_recorder *r, uint64_t first,
 /* --- Remote files --- */
 
 /* The archive's size limits the number of entries, and its file system their space. */
-static bool is_valid_record(const struct dc_table_recorder *r, const struct dc_table_entry *e,
-                            uint64_t space)
+static bool is_valid_record(const struct dc_table_recorder *r, const struct dc_table_entry *e)
 {
     return e->archive_bytes >= TAR_HEADER &&
            e->archive_bytes <= r->record.size - r->recorded_end &&
-           space <= INT64_MAX - r->record.space &&
+           e->space <= INT64_MAX - r->record.space &&
            (r->record.entries == 0 ? !e->path[0]
                                    : dc_table_compare_paths(r->last_path, e->path) < 0);
 }
@@ -189,14 +225,11 @@ static int add_records(struct dc_table_recorder *r, const char *data, size_t len
 {
     for (const char *at = data, *end = at + len; at < end;) {
         struct dc_table_entry e;
-        uint64_t space;
 
-        if (!dc_table_take_entry(&at, end, &e) || !dc_table_take_number(&at, end, &space) ||
-            !is_valid_record(r, &e, space))
+        if (!dc_table_take_entry(&at, end, &e) || !is_valid_record(r, &e))
             return dc_fail_invalid_reply("table of files", err);
-        if (add_entry(r, &e, space, err) != 0)
+        if (add_read_entry(r, &e, err) != 0)
             return -1;
-        r->recorded_end += e.archive_bytes;
         (void)snprintf(r->last_path, sizeof r->last_path, "%s", e.path);
     }
     return 0;
@@ -221,6 +254,12 @@ static int record_remote_files(struct dc_table_recorder *r, uint64_t end,
 
     if (end <= r->requested_end)
         return 0;
+    if (copy_unchanged_entries(r, watch, err) != 0)
+        return -1;
+    if (end <= r->recorded_end)
+        return 0;
+    if (r->unchanged)
+        call.limit = dc_unchanged_files_find_known(r->unchanged, end, call.limit);
     do {
         call.off = r->record.entries;
         if (dc_export_check_cancelled(watch, err) != 0 ||

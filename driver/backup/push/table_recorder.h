@@ -6,8 +6,8 @@
  * Each file is read once more, independently of the archive. The recorder follows the push
  * closely, so that it finds the data in the page cache.
  *
- * The files of a remote volume are read where they are, and arrive as records: an entry of the
- * table, and a number with the space that it takes.
+ * The files of a remote volume are read where they are, and arrive as records, which are
+ * entries of the table.
  */
 #pragma once
 #include "archive/file_record.h"
@@ -15,9 +15,14 @@
 #include "archive/virtual_tar.h"
 #include "chain/table_writer.h"
 #include "export/disk.h"
+#include "push/incremental/unchanged_files.h"
 
 struct dc_table_recorder {
     struct dc_backup_record record;
+    struct dc_capture capture;
+    /* Optional. Supplies the entries of files that need not be read. */
+    struct dc_unchanged_files *unchanged;
+    uint64_t regular_files;
     struct dc_table_writer *writer;
     struct spool pages; /* The `files` section. */
 
@@ -32,9 +37,10 @@ struct dc_table_recorder {
     struct dc_file_record file;
     /* While dc_table_recorder_write_records() runs, entries go here instead of the table. */
     struct dc_buf *records;
+    uint64_t recorded_end; /* The offset of the next entry in the archive. */
     /* For a remote tree. `buffer` then holds a reply. */
     struct dc_volume_channel *remote;
-    uint64_t requested_end, recorded_end; /* Offsets in the archive. */
+    uint64_t requested_end;
     char last_path[PATH_MAX];
 };
 

@@ -115,7 +115,7 @@ static int compute_checksum(struct table_body *b, size_t len, const char *algori
 static int finish_plaintext(struct table_body *b, struct dc_table_recorder *r,
                             const struct dc_buf *index, struct dc_err *err)
 {
-    struct dc_table_head head = {.record = r->record};
+    struct dc_table_head head = {.record = r->record, .capture = r->capture};
 
     b->head = DC_BUF(DC_TABLE_HEAD_MAX);
     b->tail = DC_BUF(2 * DC_TABLE_PAGES_MAX);

@@ -32,6 +32,11 @@ enum dc_fs_trait {
     DC_FS_SUBVOLUMES = 1 << 7,
     /* The kernel generates the files, as in /proc. */
     DC_FS_PSEUDO = 1 << 8,
+    /*
+     * Inode numbers are stored, and every change sets the ctime, including the first write
+     * through a mapping after syncfs(2).
+     */
+    DC_FS_RELIABLE_CTIME = 1 << 9,
 };
 
 /* Returns DC_FS_* flags. An unknown file system has none, and so is treated most cautiously. */

@@ -125,6 +125,16 @@ static struct dc_table_entry describe_stat(const struct stat *st)
         .ctime_ns = (uint32_t)st->st_ctim.tv_nsec};
 }
 
+bool dc_file_record_has_stat(const struct dc_table_entry *e, const struct stat *st)
+{
+    const struct dc_table_entry now = describe_stat(st);
+
+    return e->inode == now.inode && e->size == now.size && e->mode == now.mode &&
+           e->uid == now.uid && e->gid == now.gid && e->device == now.device &&
+           e->mtime_s == now.mtime_s && e->mtime_ns == now.mtime_ns &&
+           e->ctime_s == now.ctime_s && e->ctime_ns == now.ctime_ns;
+}
+
 static int open_and_describe(int dir, const char *name, const char *path, char *buffer,
                              struct dc_file_record *ret, struct dc_err *err)
 {

@@ -15,7 +15,7 @@
 #define DC_RECORD_BUFFER (256 * DC_KIB)
 
 struct dc_file_record {
-    /* Complete once the contents are read, except for hard links and archive_bytes. */
+    /* Complete once the contents are read, except for what concerns the archive. */
     struct dc_table_entry entry;
     struct stat stat;
     int fd;            /* Open for a regular file or a directory, and otherwise -1. */
@@ -35,6 +35,8 @@ int dc_file_record_open(int dir, const char *name, const char *path, char *buffe
                         struct dc_file_record *ret, struct dc_err *err);
 void dc_file_record_close(struct dc_file_record *r);
 
+/* Returns whether the entry describes this version of this inode. */
+bool dc_file_record_has_stat(const struct dc_table_entry *e, const struct stat *st);
 /* Turns the archive's path "." into "", and "./a" into "a". */
 const char *dc_file_record_get_path(const char *archive_path);
 /* Makes the record a further name of `target`, which is borrowed. It then has no contents. */

@@ -148,8 +148,8 @@ static int commit_entry(struct live_pack *p, const char *name, struct dc_err *er
     struct dc_file_record *record = &p->file.record;
 
     record->entry.archive_bytes = p->file.entry.size;
+    record->entry.space = dc_file_record_estimate_space(record, name);
     dc_table_add_entry(&text, &record->entry);
-    dc_table_add_number(&text, dc_file_record_estimate_space(record, name));
     if (text.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "table of files");
     p->has_begun = false;

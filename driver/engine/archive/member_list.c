@@ -3,8 +3,12 @@
 #include "archive/member_list.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "decant/cleanup.h"
 
@@ -39,7 +43,16 @@ uint32_t member_hash_version(const struct stat *st)
         hash = (hash ^ (uint64_t)fields[i]) * UINT64_C(0x9e3779b97f4a7c15);
         hash ^= hash >> 32;
     }
-    return S_ISREG(st->st_mode) ? (uint32_t)hash : 0;
+    return (uint32_t)hash;
+}
+
+uint64_t member_hash_fingerprint(const struct stat *st, const struct dc_buf *header)
+{
+    const uint64_t fields[] = {htole64(st->st_ino), htole64((uint64_t)st->st_ctim.tv_sec),
+                               htole64((uint64_t)st->st_ctim.tv_nsec)};
+
+    return XXH3_64bits_withSeed(header->data, header->len, XXH3_64bits(fields, sizeof fields)) |
+           1;
 }
 
 static int store_map(struct member_list *l, const struct sparse_map *map, uint32_t *ret,

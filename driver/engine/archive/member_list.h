@@ -2,7 +2,7 @@
 /*
  * archive/member_list.h - the list of a virtual tar file's members, in archive order.
  *
- * It takes 41 bytes and the base name for each member, and the sparse maps, in three spools.
+ * It takes 49 bytes and the base name for each member, and the sparse maps, in three spools.
  * Once it is finished, any number of threads may read it.
  */
 #pragma once
@@ -12,19 +12,28 @@
 #include "archive/spool.h"
 #include "archive/tree_walk.h"
 
-#define MEMBER_NAME_MASK ((UINT64_C(1) << 48) - 1)
+#define MEMBER_NAME_MASK ((UINT64_C(1) << 45) - 1)
 
 struct member {
     uint64_t at; /* Offset in the archive. */
     uint64_t path_hash;
-    uint64_t name : 48; /* Offset of the base name in `names`. */
+    /*
+     * From member_hash_fingerprint(). It is 0 if the file system could hide a change, or if the
+     * archive omits some of the member's attributes, which each backup has to report.
+     */
+    uint64_t fingerprint;
+    uint64_t name : 45; /* Offset of the base name in `names`. */
     uint64_t head : 16; /* Header size in 512-byte blocks. */
+    uint64_t is_regular : 1;
+    uint64_t is_plain : 1; /* A regular file without attributes. */
+    /* It was not opened. Its sizes and fingerprint come from a hint, and its map is unknown. */
+    uint64_t is_hinted : 1;
     /* Index of the parent directory, which comes earlier. The root is its own parent. */
     uint32_t parent;
     uint32_t link;    /* Index of the hard link's target, or 0. */
     uint32_t version; /* From member_hash_version(). */
-    uint32_t
-        map; /* Position of the sparse map in `maps`, counted from 1, or 0 for a dense file. */
+    /* Position of the sparse map in `maps`, counted from 1, or 0 for a dense file. */
+    uint32_t map;
 };
 
 struct member_list {
@@ -39,11 +48,13 @@ struct member_list {
 void member_list_init(struct member_list *l, const char *spill_dir);
 void member_list_done(struct member_list *l);
 
-/*
- * Hashes the size and the times of a regular file, to detect a change. Returns 0 for other
- * types.
- */
+/* Hashes the size and the times of a file, to detect a change while the list is in use. */
 uint32_t member_hash_version(const struct stat *st);
+/*
+ * Hashes a file's tar header, inode number and ctime. If the result is the same in two backups,
+ * so are the member's bytes. Never returns 0.
+ */
+uint64_t member_hash_fingerprint(const struct stat *st, const struct dc_buf *header);
 
 /* Appends a member that takes `size` bytes of the archive, and sets its `at` and `map`. */
 int member_list_add(struct member_list *l, struct member m, const struct sparse_map *map,

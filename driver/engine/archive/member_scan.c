@@ -5,14 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archive/file_record.h"
 #include "archive/hard_links.h"
 #include "archive/virtual_entry.h"
 #include "base/system/file_system.h"
 #include "decant/cleanup.h"
 
+/* Asking about the attributes of a whole batch pays off after so many files without a hint. */
+#define BATCH_AFTER 8
+
 struct scan {
     const struct tree *root;
     unsigned fs_traits;
+    const struct dc_member_hints *hints; /* May be NULL. */
+    uint64_t unhinted;                   /* The number of members since the last hint. */
     struct pax_writer writer;
     struct member_list *list;
     struct dc_left_out *left;
@@ -44,30 +50,86 @@ uint64_t member_hash_path(const char *path)
     return hash ^ hash >> 32;
 }
 
+/* A file can be bind-mounted from another file system. */
+static bool has_reliable_ctime(const struct scan *s, const struct stat *st)
+{
+    return (s->fs_traits & DC_FS_RELIABLE_CTIME) && st->st_dev == s->root->dev;
+}
+
+static bool has_valid_sizes(const struct dc_table_entry *e)
+{
+    return e->header_bytes > 0 && e->header_bytes / TAR_ENTRY_BLOCK <= UINT16_MAX &&
+           (e->header_bytes | e->archive_bytes) % TAR_ENTRY_BLOCK == 0 &&
+           e->archive_bytes >= e->header_bytes &&
+           e->archive_bytes - e->header_bytes <= dc_align_up(e->size, TAR_ENTRY_BLOCK);
+}
+
+/*
+ * Returns the entry that an earlier backup has for this version of the file, or NULL. Renaming
+ * a directory can change the target of a hard link, and leaves its ctime alone.
+ */
+static const struct dc_table_entry *find_hint(const struct scan *s,
+                                              const struct tar_entry_spec *file)
+{
+    const struct dc_table_entry *e =
+        s->hints && has_reliable_ctime(s, file->stat)
+            ? s->hints->find(s->hints->arg, dc_file_record_get_path(file->path))
+            : NULL;
+
+    if (!e || !dc_file_record_has_stat(e, file->stat) || !has_valid_sizes(e) ||
+        e->is_hard_link != (file->link != NULL))
+        return NULL;
+    return !file->link || strcmp(e->link, dc_file_record_get_path(file->link)) == 0 ? e : NULL;
+}
+
+static int measure_member(struct scan *s, const struct tar_entry_spec *file, struct member m,
+                          struct dc_err *err)
+{
+    DC_AUTO(tar_entry_close) struct tar_entry e = {.fd = -1};
+    const uint64_t omitted = s->left->of[DC_LEFT_ATTRIBUTE].count;
+
+    if (tar_entry_open(file, &e, err) != 0 ||
+        tar_entry_map_and_write_header(&e, &s->writer, s->fs_traits, err) != 0)
+        return -1;
+    m.head = (uint16_t)(e.head.len / TAR_ENTRY_BLOCK);
+    m.version = member_hash_version(&e.stat);
+    m.is_plain = m.is_regular && e.is_plain;
+    if (has_reliable_ctime(s, &e.stat) && omitted == s->left->of[DC_LEFT_ATTRIBUTE].count)
+        m.fingerprint = member_hash_fingerprint(&e.stat, &e.head);
+    return member_list_add(s->list, m, &e.map, e.size, err);
+}
+
 /* `link` is the member that this one is a hard link to, or 0. */
 static int add_member(struct scan *s, const struct walk_entry *file, uint32_t link,
                       struct dc_err *err)
 {
-    DC_AUTO(tar_entry_close) struct tar_entry e = {.fd = -1};
     char link_path[PATH_MAX];
     const struct tar_entry_spec spec = {.dir = file->dir,
                                         .name = file->name,
                                         .path = file->path,
                                         .link = link ? link_path : NULL,
                                         .stat = &file->stat,
-                                        .left = s->left};
+                                        .left = s->left,
+                                        .ahead =
+                                            s->unhinted >= BATCH_AFTER ? file->ahead : NULL};
+    struct member m = {.path_hash = member_hash_path(file->path),
+                       .name = file->name_at & MEMBER_NAME_MASK,
+                       .is_regular = S_ISREG(file->stat.st_mode),
+                       .parent = file->depth > 0 ? s->parents[file->depth - 1].member : 0,
+                       .link = link};
 
-    if ((link && member_reader_get_path(&s->reader, link, link_path, err) != 0) ||
-        tar_entry_open(&spec, &e, err) != 0 ||
-        tar_entry_map_and_write_header(&e, &s->writer, s->fs_traits, err) != 0)
+    if (link && member_reader_get_path(&s->reader, link, link_path, err) != 0)
         return -1;
-    const struct member m = {.path_hash = member_hash_path(file->path),
-                             .name = file->name_at & MEMBER_NAME_MASK,
-                             .head = (uint16_t)(e.head.len / TAR_ENTRY_BLOCK),
-                             .parent = file->depth > 0 ? s->parents[file->depth - 1].member : 0,
-                             .link = link,
-                             .version = member_hash_version(&e.stat)};
-    return member_list_add(s->list, m, &e.map, e.size, err);
+    const struct dc_table_entry *hint = find_hint(s, &spec);
+    s->unhinted = hint ? 0 : s->unhinted + 1;
+    if (!hint)
+        return measure_member(s, &spec, m, err);
+    m.is_hinted = true;
+    m.head = (uint16_t)(hint->header_bytes / TAR_ENTRY_BLOCK);
+    m.version = member_hash_version(&file->stat);
+    m.fingerprint = hint->fingerprint;
+    return member_list_add(s->list, m, &(struct sparse_map){.allocation = DC_FILE_DENSE},
+                           hint->archive_bytes, err);
 }
 
 /* Detects a directory that is bind-mounted below itself. */
@@ -101,8 +163,9 @@ static int visit_entry(void *arg, struct walk_entry *e, struct dc_err *err)
     return add_member(s, e, first < index ? (uint32_t)first : 0, err);
 }
 
-int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook *watch,
-                     struct member_list *list, struct dc_left_out *left, struct dc_err *err)
+int member_scan_tree(const struct tree *root, const struct dc_member_hints *hints,
+                     const struct dc_export_cancel_hook *watch, struct member_list *list,
+                     struct dc_left_out *left, struct dc_err *err)
 {
     dc_autofree struct scan *s = calloc(1, sizeof *s);
     const struct walk_spec walk = {.root = root,
@@ -111,11 +174,13 @@ int member_scan_tree(const struct tree *root, const struct dc_export_cancel_hook
                                    .spill_dir = list->names.spill_dir,
                                    .sorted_names = &list->names,
                                    .watch = watch,
-                                   .left = left};
+                                   .left = left,
+                                   .reads_ahead = READ_AHEAD_METADATA};
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     s->root = root;
+    s->hints = hints;
     s->fs_traits = dc_fs_get_traits(root->root);
     s->reader.list = s->list = list;
     s->left = left;

@@ -7,6 +7,7 @@
 #include <archive_entry.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,12 +18,14 @@
 
 #include "archive/entry_cache.h"
 #include "archive/entry_path.h"
+#include "archive/member_read_ahead.h"
 #include "archive/member_scan.h"
 #include "archive/omitted_items.h"
 #include "archive/pack_entry.h"
 #include "archive/safe_paths.h"
 #include "archive/virtual_entry.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
@@ -36,7 +39,17 @@ struct dc_tar_file {
     struct tree listed;
     struct member_list list;
     struct dc_left_out left;
+    unsigned fs_traits;
     struct entry_cache *open_entries;
+    struct reading_state *reading;
+};
+
+/* What the reads of a const struct dc_tar_file change. */
+struct reading_state {
+    /* Kept for the next read, with its buffers and its writer of headers. */
+    struct dc_tar_cursor *_Atomic idle_cursor;
+    _Atomic enum dc_tar_difference difference;
+    struct member_read_ahead ahead;
 };
 
 /* --- Opening --- */
@@ -50,6 +63,14 @@ int dc_tar_file_open(const char *directory, const char *spill_dir,
                      const struct dc_export_cancel_hook *watch, struct dc_tar_file **ret,
                      struct dc_err *err)
 {
+    return dc_tar_file_open_with_hints(directory, spill_dir, NULL, watch, ret, err);
+}
+
+int dc_tar_file_open_with_hints(const char *directory, const char *spill_dir,
+                                const struct dc_member_hints *hints,
+                                const struct dc_export_cancel_hook *watch,
+                                struct dc_tar_file **ret, struct dc_err *err)
+{
     DC_AUTO(close_at) struct dc_tar_file *t = calloc(1, sizeof *t);
 
     if (!t)
@@ -57,13 +78,16 @@ int dc_tar_file_open(const char *directory, const char *spill_dir,
     t->root.root = t->root.cached_dir = -1;
     member_list_init(&t->list, spill_dir);
     t->open_entries = entry_cache_new();
-    if (!t->open_entries)
+    t->reading = calloc(1, sizeof *t->reading);
+    if (!t->open_entries || !t->reading)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (tree_open(directory, &t->root, err) != 0)
         return tree_convert_to_source_error(err);
     t->listed = t->root;
     t->listed.crosses_mounts = true;
-    if (member_scan_tree(&t->root, watch, &t->list, &t->left, err) != 0)
+    member_read_ahead_init(&t->reading->ahead, &t->listed, &t->list);
+    t->fs_traits = dc_fs_get_traits(t->root.root);
+    if (member_scan_tree(&t->root, hints, watch, &t->list, &t->left, err) != 0)
         return -1;
     *ret = dc_steal(t);
     return 0;
@@ -74,6 +98,11 @@ void dc_tar_file_close(struct dc_tar_file *t)
     if (!t)
         return;
     entry_cache_free(t->open_entries);
+    if (t->reading) {
+        member_read_ahead_done(&t->reading->ahead);
+        dc_tar_cursor_free(t->reading->idle_cursor);
+    }
+    free(t->reading);
     tree_close(&t->root);
     member_list_done(&t->list);
     free(t);
@@ -141,7 +170,9 @@ static struct dc_tar_member describe_member(const struct member *m, uint64_t end
     return (struct dc_tar_member){.start = m->at,
                                   .content = m->at + (uint64_t)m->head * TAR_ENTRY_BLOCK,
                                   .end = end,
-                                  .path_hash = m->path_hash};
+                                  .path_hash = m->path_hash,
+                                  .fingerprint = m->fingerprint,
+                                  .is_regular = m->is_regular};
 }
 
 int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
@@ -169,7 +200,7 @@ struct dc_tar_cursor {
     struct pax_writer writer; /* Only dc_tar_file_read() uses it. */
     int dir;
     uint32_t dir_member;
-    size_t dir_len;
+    size_t dir_len;      /* 0 if there is no current directory. */
     char path[PATH_MAX]; /* Starts with the directory's path. */
     char link[PATH_MAX];
 };
@@ -188,8 +219,10 @@ int dc_tar_cursor_new(const struct dc_tar_file *t, struct dc_tar_cursor **ret,
 
 void dc_tar_cursor_free(struct dc_tar_cursor *c)
 {
-    if (c)
-        dc_close_at(&c->dir);
+    if (!c)
+        return;
+    pax_writer_done(&c->writer);
+    dc_close_at(&c->dir);
     free(c);
 }
 
@@ -202,21 +235,19 @@ static int add_path_to_error(const char *path, struct dc_err *err)
 
 static int change_directory(struct dc_tar_cursor *c, uint32_t member, struct dc_err *err)
 {
-    if (c->dir >= 0 && c->dir_member == member)
+    if (c->dir_len > 0 && c->dir_member == member)
         return 0;
     dc_close_at(&c->dir);
+    c->dir_len = 0;
     if (member_reader_get_path(&c->reader, member, c->path, err) != 0)
         return -1;
     c->dir_member = member;
     c->dir_len = strlen(c->path);
-    if (tree_open_source_dir(&c->tar->listed, c->path, &c->dir, err) == 0)
-        return 0;
-    (void)tree_mark_read_error(err);
-    return add_path_to_error(c->path, err);
+    return 0;
 }
 
-int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
-                      struct dc_err *err)
+int dc_tar_cursor_describe(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
+                           struct dc_err *err)
 {
     const struct member *m = &c->member;
     const char *name = ".";
@@ -234,7 +265,7 @@ int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *
         c->path[c->dir_len] = '/';
         name = memcpy(c->path + c->dir_len + 1, name, strlen(name) + 1);
     }
-    *ret = (struct dc_listed_file){.dir = c->dir,
+    *ret = (struct dc_listed_file){.dir = -1,
                                    .name = name,
                                    .path = c->path,
                                    .link = m->link ? c->link : NULL,
@@ -242,9 +273,34 @@ int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *
     return 0;
 }
 
+static int open_directory(struct dc_tar_cursor *c, struct dc_err *err)
+{
+    char path[PATH_MAX];
+
+    memcpy(path, c->path, c->dir_len);
+    path[c->dir_len] = '\0';
+    if (tree_open_source_dir(&c->tar->listed, path, &c->dir, err) == 0)
+        return 0;
+    (void)tree_mark_read_error(err);
+    return add_path_to_error(path, err);
+}
+
+int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
+                      struct dc_err *err)
+{
+    if (dc_tar_cursor_describe(c, i, ret, err) != 0 ||
+        (c->dir < 0 && open_directory(c, err) != 0))
+        return -1;
+    ret->dir = c->dir;
+    return 0;
+}
+
 static int check_version(const struct member *m, const struct stat *now, struct dc_err *err)
 {
-    return member_hash_version(now) == m->version ? 0 : tar_entry_fail_changed(err);
+    const bool is_same = m->is_regular == S_ISREG(now->st_mode) &&
+                         (!m->is_regular || member_hash_version(now) == m->version);
+
+    return is_same ? 0 : tar_entry_fail_changed(err);
 }
 
 int dc_tar_cursor_check_unchanged(const struct dc_tar_cursor *c, const struct stat *now,
@@ -255,6 +311,38 @@ int dc_tar_cursor_check_unchanged(const struct dc_tar_cursor *c, const struct st
 
 /* --- Reading the archive --- */
 
+void dc_tar_file_limit_read_ahead(struct dc_tar_file *t,
+                                  uint64_t (*filter)(const void *arg, uint64_t off),
+                                  const void *arg)
+{
+    t->reading->ahead.filter = filter;
+    t->reading->ahead.filter_arg = arg;
+}
+
+enum dc_tar_difference dc_tar_file_get_difference(const struct dc_tar_file *t)
+{
+    return t->reading->difference;
+}
+
+static int write_header(struct dc_tar_cursor *c, struct tar_entry *e, struct dc_err *err)
+{
+    if (c->member.is_hinted)
+        return tar_entry_map_and_write_header(e, &c->writer, c->tar->fs_traits, err);
+    if (member_list_get_map(&c->tar->list, &c->member, &e->map, err) != 0)
+        return -1;
+    return tar_entry_write_header(e, &c->writer, err);
+}
+
+static enum dc_tar_difference compare_with_list(const struct member *m,
+                                                const struct tar_entry *e)
+{
+    if (member_hash_version(&e->stat) != m->version)
+        return DC_TAR_CHANGED_SINCE_SCAN;
+    return m->is_hinted && member_hash_fingerprint(&e->stat, &e->head) != m->fingerprint
+               ? DC_TAR_WRONG_HINT
+               : DC_TAR_AS_LISTED;
+}
+
 static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *ret,
                        struct dc_err *err)
 {
@@ -262,14 +350,18 @@ static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *re
 
     if (dc_tar_cursor_get(c, i, &f, err) != 0)
         return -1;
-    const struct tar_entry_spec spec = {
-        .dir = f.dir, .name = f.name, .path = f.path, .link = f.link};
+    const struct tar_entry_spec spec = {.dir = f.dir,
+                                        .name = f.name,
+                                        .path = f.path,
+                                        .link = f.link,
+                                        .is_plain = c->member.is_plain};
     if (tar_entry_open(&spec, ret, err) != 0 ||
-        check_version(&c->member, &ret->stat, err) != 0 ||
-        member_list_get_map(&c->tar->list, &c->member, &ret->map, err) != 0 ||
-        tar_entry_write_header(ret, &c->writer, err) != 0)
+        check_version(&c->member, &ret->stat, err) != 0 || write_header(c, ret, err) != 0)
         return add_path_to_error(f.path, err);
-    if (ret->size == f.member.end - f.member.start)
+    const enum dc_tar_difference difference = compare_with_list(&c->member, ret);
+    if (difference > c->tar->reading->difference)
+        c->tar->reading->difference = difference;
+    if (difference != DC_TAR_WRONG_HINT && ret->size == f.member.end - f.member.start)
         return 0;
     (void)tar_entry_fail_changed(err);
     return add_path_to_error(f.path, err);
@@ -298,24 +390,42 @@ static int read_member(struct dc_tar_cursor *c, uint32_t i, uint64_t off, char *
     return rc;
 }
 
-int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
-                     struct dc_err *err)
+static int read_range(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                      bool reads_ahead, struct dc_err *err)
 {
-    struct dc_tar_cursor c = {.tar = t, .reader.list = &t->list, .dir = -1};
+    struct dc_tar_cursor *c = atomic_exchange(&t->reading->idle_cursor, NULL);
     char *at = to;
     uint32_t i = 0;
+
+    if (!c && dc_tar_cursor_new(t, &c, err) != 0)
+        return -1;
     int rc = member_list_find(&t->list, off, &i, err);
 
     for (; rc == 0 && len > 0 && off < t->list.end; i++) {
         size_t n = len;
 
-        rc = read_member(&c, i, off, at, &n, err);
+        if (reads_ahead)
+            member_read_ahead_advance(&t->reading->ahead, i);
+        rc = read_member(c, i, off, at, &n, err);
         at += n;
         off += n;
         len -= n;
     }
-    pax_writer_done(&c.writer);
-    dc_close_at(&c.dir);
+    /* A directory that stayed open would hide that it has been replaced. */
+    dc_close_at(&c->dir);
+    dc_tar_cursor_free(atomic_exchange(&t->reading->idle_cursor, c));
     memset(at, 0, len);
     return rc;
+}
+
+int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                     struct dc_err *err)
+{
+    return read_range(t, off, to, len, true, err);
+}
+
+int dc_tar_file_read_isolated(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                              struct dc_err *err)
+{
+    return read_range(t, off, to, len, t->reading->ahead.filter != NULL, err);
 }

@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#include "archive/member_hints.h"
 #include "archive/omitted_items.h"
 #include "base/volume/export_cancel.h"
 
@@ -26,6 +27,11 @@ struct dc_tar_file;
 int dc_tar_file_open(const char *directory, const char *spill_dir,
                      const struct dc_export_cancel_hook *watch, struct dc_tar_file **ret,
                      struct dc_err *err);
+/* The same, but files for which `hints` has an entry are opened only if they are read. */
+int dc_tar_file_open_with_hints(const char *directory, const char *spill_dir,
+                                const struct dc_member_hints *hints,
+                                const struct dc_export_cancel_hook *watch,
+                                struct dc_tar_file **ret, struct dc_err *err);
 void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 
 /*
@@ -50,6 +56,8 @@ uint64_t dc_tar_file_size(const struct dc_tar_file *t);
 struct dc_tar_member {
     uint64_t start, content, end; /* Offsets of the header, the contents and the next entry. */
     uint64_t path_hash;           /* Stable across hosts and Decant versions. */
+    uint64_t fingerprint;         /* See member_list.h. */
+    bool is_regular;
 };
 size_t dc_tar_file_count(const struct dc_tar_file *t);
 /* Gets n members, starting with number `first`. They must exist. Thread-safe. */
@@ -62,13 +70,34 @@ int dc_tar_file_get_members(const struct dc_tar_file *t, size_t first, size_t n,
  */
 int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
                      struct dc_err *err);
+/* The same, but loads no other files ahead unless a filter selects them. */
+int dc_tar_file_read_isolated(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                              struct dc_err *err);
+
+/*
+ * Files are loaded ahead of a sequential reader. For one that skips ranges, `filter` returns
+ * the first offset from `off` on that it will read. Call this before the first read.
+ */
+void dc_tar_file_limit_read_ahead(struct dc_tar_file *t,
+                                  uint64_t (*filter)(const void *arg, uint64_t off),
+                                  const void *arg);
+
+/* How a member that was read has differed from the list. */
+enum dc_tar_difference {
+    DC_TAR_AS_LISTED,
+    /* Something other than a regular file has changed since the scan. The read succeeded. */
+    DC_TAR_CHANGED_SINCE_SCAN,
+    /* A header differs from its hint, although the timestamps do not. The read failed. */
+    DC_TAR_WRONG_HINT,
+};
+enum dc_tar_difference dc_tar_file_get_difference(const struct dc_tar_file *t);
 
 /* Goes through the listed files, and is fastest in their order. For one thread at a time. */
 struct dc_tar_cursor;
 
 /* All of it is borrowed until the cursor's next call. */
 struct dc_listed_file {
-    int dir;
+    int dir; /* -1 after dc_tar_cursor_describe(). */
     const char *name;
     const char *path; /* "." or "./a/b". */
     const char *link; /* The target of a hard link, or NULL. */
@@ -81,6 +110,9 @@ void dc_tar_cursor_free(struct dc_tar_cursor *c); /* NULL is allowed */
 /* Moves to member i, which must exist. */
 int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
                       struct dc_err *err);
+/* The same, without opening the directory. */
+int dc_tar_cursor_describe(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
+                           struct dc_err *err);
 /*
  * Fails with DC_CHANGED, and the path, if `now` shows that the current member has changed since
  * it was listed. Only regular files are compared.

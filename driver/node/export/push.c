@@ -160,6 +160,12 @@ static int report_result(struct push_run *p, const struct dc_push_result *result
                "stored a full backup, because the chain cannot be continued",
                {"fill", p->job->record.fill_id}, {"since", since},
                {"error", result->full_backup_reason});
+    if (result->read.found_hidden_change)
+        dc_log(DC_LOG_WARN, "node",
+               "read the whole volume, because data had changed although it seemed unchanged",
+               {"fill", p->job->record.fill_id}, {"since", since});
+    p->progress.read_summary = result->read;
+    p->progress.has_read_summary = result->record.size > 0;
     p->progress.tree = result->tree;
     p->progress.needed_bytes = result->record.space;
     p->progress.needed_inodes = result->record.inodes;
@@ -191,6 +197,22 @@ static Decant__V1alpha1__ContentOperation choose_opening(
                : DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN;
 }
 
+static void take_capture(const Decant__V1alpha1__VolumeCapture *from, struct dc_push_spec *ret)
+{
+    const Decant__V1alpha1__ChangedBlocks *changes = from->changes;
+
+    ret->capture = (struct dc_capture){.time = DC_MAX(from->time, (int64_t)0),
+                                       .source = dc_capture_hash_id(from->source_id),
+                                       .snapshot = dc_capture_hash_id(from->snapshot_id)};
+    if (changes)
+        ret->changes = (struct dc_changed_units){
+            .base_snapshot = dc_capture_hash_id(changes->base_snapshot_id),
+            .capacity = changes->capacity_bytes,
+            .unit_bytes = changes->unit_bytes,
+            .bitmap = changes->bitmap.data,
+            .len = changes->bitmap.len};
+}
+
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
@@ -220,6 +242,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
 
     if (check_format(format, spec.format, image, err) != 0)
         return -1;
+    if (chain && chain->capture)
+        take_capture(chain->capture, &spec);
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
     /* These formats can hold a disk, but not a directory tree. */
     if (image || spec.format == DC_EXPORT_QCOW2)

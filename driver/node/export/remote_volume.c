@@ -214,9 +214,9 @@ static int take_file(const struct dc_volume_call *call, const response *got,
     return 0;
 }
 
-static int call_tree(struct dc_remote_volume *v, Decant__V1alpha1__ContentOperation operation,
-                     const struct dc_volume_call *call, void *to, struct dc_volume_reply *ret,
-                     struct dc_err *err)
+static int call_reader(struct dc_remote_volume *v, Decant__V1alpha1__ContentOperation operation,
+                       const struct dc_volume_call *call, void *to, struct dc_volume_reply *ret,
+                       struct dc_err *err)
 {
     DC_AUTO(dc_volume_response_free_at) response *got = NULL;
     struct content_request req;
@@ -271,16 +271,20 @@ static int run_call(struct dc_volume_channel *channel, const struct dc_volume_ca
         return 0;
     case DC_VOLUME_READ:
         return read_volume(v, call, to, ret, err);
+    case DC_VOLUME_READ_RANGE:
+        return call_reader(v, OPERATION(READ_RANGE), call, to, ret, err);
+    case DC_VOLUME_LIST:
+        return call_reader(v, OPERATION(LIST), call, to, ret, err);
     case DC_VOLUME_CUT:
-        return call_tree(v, OPERATION(CUT), call, to, ret, err);
+        return call_reader(v, OPERATION(CUT), call, to, ret, err);
     case DC_VOLUME_READ_FILE:
-        return call_tree(v, OPERATION(READ_FILE), call, to, ret, err);
+        return call_reader(v, OPERATION(READ_FILE), call, to, ret, err);
     case DC_VOLUME_READ_LIVE:
-        return call_tree(v, OPERATION(READ_LIVE), call, to, ret, err);
+        return call_reader(v, OPERATION(READ_LIVE), call, to, ret, err);
     case DC_VOLUME_RECORD:
         break;
     }
-    return call_tree(v, OPERATION(RECORD), call, to, ret, err);
+    return call_reader(v, OPERATION(RECORD), call, to, ret, err);
 }
 
 /* --- Opening --- */

@@ -13,6 +13,7 @@
 #include "base/fair_share.h"
 #include "base/system/thread.h"
 #include "base/volume/directory_name.h"
+#include "base/volume/read_summary.h"
 #include "base/volume/volume_content.h"
 #include "decant/fill.h"
 #include "node/jobs/memory_budget.h"
@@ -79,6 +80,8 @@ enum dc_lane { DC_LANE_FILLS, DC_LANE_PUSHES, DC_LANES };
 struct dc_export_progress {
     uint64_t size, read, stored, resumed, verified;
     uint64_t needed_bytes, needed_inodes; /* Lost when the agent restarts. */
+    struct dc_read_summary read_summary;  /* Likewise. */
+    bool has_read_summary;
     uint32_t retries;
     bool tree;
     char digest[DC_DIGEST_TEXT];

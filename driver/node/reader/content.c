@@ -17,6 +17,7 @@
 #include "export/live_stream.h"
 #include "export/volume_call.h"
 #include "node/fill/disk_file_backup.h"
+#include "push/incremental/member_listing.h"
 #include "push/table_recorder.h"
 #include "rpc/msg.h"
 
@@ -201,6 +202,30 @@ static int read_chunk(const struct dc_export_disk *disk, const request *req, res
     return 0;
 }
 
+static int read_range(const struct dc_export_disk *disk, const request *req, response *reply,
+                      struct dc_err *err)
+{
+    const uint64_t len = req->content->length;
+
+    if (len > CHUNK || req->offset > disk->size || len > disk->size - req->offset)
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected a range of the volume");
+    reply->data.len = (size_t)len;
+    return dc_export_disk_read_isolated(disk, req->offset, reply->data.data, (size_t)len, err);
+}
+
+static int list_members(const struct dc_export_disk *disk, const request *req, response *reply,
+                        struct dc_err *err)
+{
+    struct dc_volume_reply listed;
+
+    if (dc_member_listing_write(disk->tree->tar, req->offset, reply->data.data, &listed, err) !=
+        0)
+        return -1;
+    reply->data.len = listed.len;
+    reply->total = listed.total;
+    return 0;
+}
+
 static int read_file(struct dc_tree_reader *tree, const request *req, response *reply,
                      struct dc_err *err)
 {
@@ -294,6 +319,10 @@ static int run_operation(struct dc_reader_content *c, const request *req, respon
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
     if (operation == OPERATION(READ))
         return read_chunk(&c->disk, req, reply, err);
+    if (operation == OPERATION(READ_RANGE))
+        return read_range(&c->disk, req, reply, err);
+    if (c->disk.tree && operation == OPERATION(LIST))
+        return list_members(&c->disk, req, reply, err);
     if (c->disk.tree && operation == OPERATION(READ_FILE))
         return read_file(c->disk.tree, req, reply, err);
     if (!c->disk.tree || (operation != OPERATION(CUT) && operation != OPERATION(RECORD)))

@@ -28,6 +28,7 @@ struct message_storage {
     struct dc_volume_content content;
     Decant__V1alpha1__VolumeContent content_message;
     Decant__V1alpha1__ExportQueue queue;
+    Decant__V1alpha1__ReadSummary read_summary;
     Decant__V1alpha1__DiskFile disk_file;
     Decant__V1alpha1__FileStat file, directory;
     /* Freed by free_parts(). */
@@ -39,6 +40,14 @@ struct message_storage {
 static char *borrow_text(const char *text)
 {
     return (char *)(uintptr_t)text; /* protobuf-c lacks const, but only reads the string. */
+}
+
+/* File names can contain any byte, but protobuf strings must be UTF-8. */
+static void keep_ascii(char *text)
+{
+    for (char *at = text; *at; at++)
+        if ((unsigned char)*at > 0x7f)
+            *at = '?';
 }
 
 static void free_parts(struct message_storage *p)
@@ -81,10 +90,7 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct message_storage 
         return NULL;
     if (!content->known)
         (void)snprintf(content->left_out, sizeof content->left_out, "%s", note);
-    /* File names can contain any byte, but protobuf strings must be UTF-8. */
-    for (char *at = content->left_out; *at; at++)
-        if ((unsigned char)*at > 0x7f)
-            *at = '?';
+    keep_ascii(content->left_out);
     decant__v1alpha1__volume_content__init(&p->content_message);
     p->content_message.left_out = content->left_out;
     if (content->has_disk_file) {
@@ -97,6 +103,21 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct message_storage 
 }
 
 /* --- Export status --- */
+
+static Decant__V1alpha1__ReadSummary *describe_read_summary(struct dc_read_summary *s,
+                                                            Decant__V1alpha1__ReadSummary *ret)
+{
+    keep_ascii(s->full_read_reason);
+    decant__v1alpha1__read_summary__init(ret);
+    ret->files_read = s->files_read;
+    ret->files_changed = s->files_changed;
+    ret->files_recent = s->files_recent;
+    ret->files_skipped = s->files_skipped;
+    ret->bytes_skipped = s->bytes_skipped;
+    ret->full_read_reason = s->full_read_reason;
+    ret->found_hidden_change = s->found_hidden_change;
+    return ret;
+}
 
 static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportStatus *ret)
 {
@@ -117,6 +138,8 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->size = now->size;
     ret->needed_bytes = now->needed_bytes;
     ret->needed_inodes = now->needed_inodes;
+    if (now->has_read_summary)
+        ret->read_summary = describe_read_summary(&now->read_summary, &p->read_summary);
     ret->read_bytes = now->read;
     ret->stored_bytes = now->stored;
     ret->resumed_bytes = now->resumed;

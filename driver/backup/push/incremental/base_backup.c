@@ -333,14 +333,17 @@ int dc_build_etag_list(const struct dc_store_prefix *f, const struct dc_chain_in
 struct index_reading {
     struct dc_call_range range;
     struct dc_chain_parser parser;
+    struct dc_digest *digest;
 };
 
 static int parse_index(struct dc_call_range *range, const void *data, size_t len,
                        struct dc_err *err)
 {
-    struct dc_chain_parser *parser =
-        &dc_container_of(range, struct index_reading, range)->parser;
+    struct index_reading *r = dc_container_of(range, struct index_reading, range);
+    struct dc_chain_parser *parser = &r->parser;
 
+    if (dc_digest_add(r->digest, data, len, err) != 0)
+        return -1;
     if (dc_chain_parse(parser, data, len, err) == 0)
         return 0;
     /*
@@ -357,18 +360,23 @@ static int parse_index(struct dc_call_range *range, const void *data, size_t len
 static void end_reading(struct index_reading *r)
 {
     dc_chain_parser_done(&r->parser);
+    dc_digest_free(r->digest);
 }
 
 static int read_index(const struct dc_store_prefix *f, struct dc_chain_index *ret,
-                      struct dc_err *err)
+                      char ret_sha256[DC_SHA256_HEX], struct dc_err *err)
 {
     DC_AUTO(end_reading)
     struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
                               .parser = {.index = ret, .key = f->key}};
+    uint8_t sha256[DC_SHA256_BYTES];
 
-    if (dc_prefix_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
-        dc_chain_parse_end(&r.parser, err) != 0)
+    if (dc_digest_new("sha256", &r.digest, err) != 0 ||
+        dc_prefix_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
+        dc_chain_parse_end(&r.parser, err) != 0 ||
+        dc_sha256_finish_and_reset(r.digest, sha256, err) != 0)
         return -1;
+    dc_sha256_to_hex(sha256, ret_sha256);
     if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
         return dc_fail(err, DC_CHANGED, 0, "the key was rotated since then");
     if (ret->n_objects == DC_CHAIN_OBJECTS_MAX)
@@ -433,7 +441,8 @@ static int read_and_check(const struct dc_store_prefix *f, const char *since,
         return -1;
     const char *name;
     const struct dc_store_prefix there = dc_prefix_locate(f, index, &name);
-    if (read_index(&there, ret, err) != 0 || dc_read_etag_list(&there, &recorded, err) != 0)
+    if (read_index(&there, ret, ret_versions->index_sha256, err) != 0 ||
+        dc_read_etag_list(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
         dc_autofree char *as = strdup(ret->objects[i].reference);

@@ -21,6 +21,7 @@
 /* The fingerprint of each object in an index, or "" if unknown. May be zero-initialised. */
 struct dc_base_versions {
     char fingerprints[DC_CHAIN_OBJECTS_MAX][DC_SHA256_HEX];
+    char index_sha256[DC_SHA256_HEX]; /* Of the base index as it is stored. */
     /* Optional. Told about each range that is read of an object that is verified in full. */
     void (*on_verified)(void *arg, uint64_t bytes);
     void *arg;

@@ -80,8 +80,8 @@ int dc_changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *fil
     if (tree && tree->ops->cut(tree, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
         return -1;
     const uint64_t pieces = dc_exported_piece_count(&file->disk, file->format);
-    dc_block_set_take(index, &c->base);
-    if ((c->base.n > 0 ? dc_piece_set_init(&c->stored, pieces, err)
+    if (dc_block_set_take(index, &c->base, err) != 0 ||
+        (c->base.n > 0 ? dc_bit_set_init(&c->stored, pieces, err)
                        : start_new_chain(c, pieces, id != NULL, watch, err)) != 0 ||
         dc_block_layout_init(&c->layout, cuts, pieces, index->block_bytes / DC_PACKING_PIECE,
                              err) != 0 ||
@@ -96,6 +96,13 @@ int dc_changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *fil
     return 0;
 }
 
+void dc_changed_blocks_skip_known(struct dc_changed_blocks *c, struct dc_known_blocks *known)
+{
+    c->known = known;
+    c->first_pass.only = &known->needed;
+    dc_compressors_set_zeros(c->file->compressors, &known->zeros);
+}
+
 void dc_changed_blocks_free_base(struct dc_changed_blocks *c)
 {
     dc_block_set_done(&c->base);
@@ -105,7 +112,7 @@ void dc_changed_blocks_done(struct dc_changed_blocks *c)
 {
     dc_piece_queue_done(&c->first_pass);
     dc_piece_queue_done(&c->second_pass);
-    dc_piece_set_done(&c->stored);
+    dc_bit_set_done(&c->stored);
     dc_block_set_done(&c->base);
     dc_block_checksum_done(&c->checksum);
     dc_block_checksum_method_done(&c->method);
@@ -123,6 +130,8 @@ static int take_piece(struct dc_changed_blocks *c, struct dc_piece_queue *from, 
     *ret = dc_compressors_get_zeros(c->file->compressors);
     if (number >= c->zeros_end && dc_piece_queue_take(from, ret, err) != 0)
         return -1;
+    if (c->known && !(*ret)->is_zero && dc_bit_set_has(&c->known->reread_zeros, number))
+        return dc_known_blocks_fail_hidden_change(c->known, err);
     /* A large block can take a while, and its second pass must not count as going back. */
     c->disk_done = DC_MAX(c->disk_done, dc_exported_piece_start(&c->file->disk, number + 1));
     return 0;
@@ -136,12 +145,20 @@ static int add_to_checksums(struct dc_changed_blocks *c, const struct dc_piece *
     return dc_block_checksum_add(&c->checksum, p, is_stored, is_last, &c->block, err);
 }
 
+/* Returns the first known block that has not been passed yet, or NULL. */
+static const struct dc_known_block *get_next_known(const struct dc_changed_blocks *c)
+{
+    return c->known && c->next_known < c->known->n ? &c->known->blocks[c->next_known] : NULL;
+}
+
 /* Takes the zeros that may be merged into the next block, in steps that can be interrupted. */
 static int take_zeros(struct dc_changed_blocks *c, const struct dc_export_cancel_hook *watch,
                       struct dc_err *err)
 {
     enum { STEP = 64 };
-    const uint64_t limit = dc_block_layout_limit_zeros(&c->layout, c->next);
+    const struct dc_known_block *known = get_next_known(c);
+    const uint64_t limit = DC_MIN(dc_block_layout_limit_zeros(&c->layout, c->next),
+                                  known ? known->first : UINT64_MAX);
 
     c->zeros_end = DC_MAX(c->zeros_end, c->next);
     for (uint64_t until = c->zeros_end; c->zeros_end == until && until < limit;) {
@@ -158,7 +175,7 @@ static void repeat_block(struct dc_changed_blocks *c, const struct dc_piece *las
 {
     if (c->whole)
         dc_digest_copy(c->whole, c->whole_before_block);
-    dc_piece_set_add(&c->stored, c->next, c->end);
+    dc_bit_set_add(&c->stored, c->next, c->end);
     if (c->end - c->next == 1 && last->is_compressed)
         c->only_piece = last;
     else
@@ -174,14 +191,46 @@ static int end_block(struct dc_changed_blocks *c, const struct dc_chain_block *b
         c->table, dc_exported_piece_start(&c->file->disk, c->end), watch, err);
 }
 
+static int reuse_block(struct dc_changed_blocks *c, const struct dc_chain_block *block,
+                       const struct dc_export_cancel_hook *watch, struct dc_err *err)
+{
+    c->unchanged += block->len;
+    c->next = c->end;
+    c->disk_done = dc_exported_piece_start(&c->file->disk, c->end);
+    return end_block(c, block, watch, err);
+}
+
+/*
+ * Returns the known block that the current one is, or NULL. Blocks get other boundaries only if
+ * the index is nearly full. The rest of the disk is then read.
+ */
+static const struct dc_known_block *take_known(struct dc_changed_blocks *c)
+{
+    const struct dc_known_block *known = get_next_known(c);
+
+    if (!known || known->first >= c->end)
+        return NULL;
+    if (known->first == c->next && known->end == c->end) {
+        c->next_known++;
+        return known;
+    }
+    dc_known_blocks_truncate(c->known, c->next_known);
+    c->first_pass.only = NULL;
+    dc_piece_queue_start(&c->first_pass, DC_MAX(c->next, c->zeros_end), c->layout.pieces);
+    return NULL;
+}
+
 /* Block 0 always counts as changed, because an object cannot be empty. */
 static int skip_if_unchanged(struct dc_changed_blocks *c,
                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     struct dc_chain_index *x = c->index;
     const struct dc_piece *p = NULL;
+    const struct dc_known_block *known = take_known(c);
     uint64_t number = c->next;
 
+    if (known && !known->is_reread)
+        return reuse_block(c, &c->base.blocks[known->base], watch, err);
     if (c->whole)
         dc_digest_copy(c->whole_before_block, c->whole);
     do {
@@ -190,16 +239,15 @@ static int skip_if_unchanged(struct dc_changed_blocks *c,
             add_to_checksums(c, p, false, number + 1 == c->end, err) != 0)
             return -1;
     } while (++number < c->end);
+    if (known && !dc_block_set_has_at(&c->base, known->base, &c->block))
+        return dc_known_blocks_fail_hidden_change(c->known, err);
     const struct dc_chain_block *found =
         x->n_blocks > 0 ? dc_block_set_find(&c->base, &c->block, &x->blocks[x->n_blocks - 1])
                         : NULL;
-    if (!found) {
-        repeat_block(c, p);
-        return 0;
-    }
-    c->unchanged += found->len;
-    c->next = c->end;
-    return end_block(c, found, watch, err);
+    if (found)
+        return reuse_block(c, found, watch, err);
+    repeat_block(c, p);
+    return 0;
 }
 
 /* Skips to the next changed block. At the end of the disk, c->next equals c->end. */

@@ -6,7 +6,7 @@
  * A block is unchanged if the base index has its checksum at any position. The index is rebuilt
  * along the way, and finally describes this disk.
  *
- * Only changed blocks are compressed. One that consists of several pieces is read a second time
+ * Known blocks (see known_blocks.h) are not read at all. Only changed blocks are compressed. One that consists of several pieces is read a second time
  * for that, so that no block has to be held in memory.
  */
 #pragma once
@@ -14,20 +14,23 @@
 #include "push/disk_file.h"
 #include "push/incremental/block_checksum.h"
 #include "push/incremental/block_layout.h"
+#include "push/incremental/known_blocks.h"
 #include "push/table_recorder.h"
 
 struct dc_changed_blocks {
     struct dc_disk_file *file;
     /* The pieces in this stream, each added before it is returned. Zeroed if it has all. */
-    struct dc_piece_set stored;
+    struct dc_bit_set stored;
     uint64_t unchanged; /* Compressed bytes skipped as unchanged. */
+    struct dc_block_set base;
+    struct dc_block_layout layout;
+    struct dc_block_checksum_method method;
 
     /* --- Private --- */
     struct dc_chain_index *index; /* The index's last object is the one being written. */
     struct dc_table_recorder *table;
-    struct dc_block_set base;
-    struct dc_block_layout layout;
-    struct dc_block_checksum_method method;
+    struct dc_known_blocks *known; /* NULL if everything is read. */
+    size_t next_known;
     struct dc_block_checksum checksum;
     struct dc_piece_queue first_pass, second_pass;
     uint64_t zeros_end; /* The zeros before this piece were taken from `first_pass`. */
@@ -50,6 +53,8 @@ int dc_changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *fil
                            struct dc_chain_index *index, struct dc_table_recorder *table,
                            const struct dc_age_identity *id,
                            const struct dc_export_cancel_hook *watch, struct dc_err *err);
+/* Skips what `known` lists, which is borrowed. Call it before the stream is read. */
+void dc_changed_blocks_skip_known(struct dc_changed_blocks *c, struct dc_known_blocks *known);
 /* Frees the base's blocks early, once the stream has ended. */
 void dc_changed_blocks_free_base(struct dc_changed_blocks *c);
 void dc_changed_blocks_done(struct dc_changed_blocks *c); /* Accepts a zeroed struct. */

@@ -62,8 +62,10 @@ static int begin_entry(struct dc_live_archive *a, struct dc_err *err)
     if (header == 0 || header > size || (header | size) % TAR_ENTRY_BLOCK != 0 ||
         size > INT64_MAX - a->size)
         return fail_invalid_frame(err);
-    a->entry =
-        (struct dc_tar_member){a->size, a->size + header, a->size + size, le64toh(e.path_hash)};
+    a->entry = (struct dc_tar_member){.start = a->size,
+                                      .content = a->size + header,
+                                      .end = a->size + size,
+                                      .path_hash = le64toh(e.path_hash)};
     a->cut = dc_tree_cut_rule_apply(&a->rule, &a->entry);
     /*
      * A full block is sent at once, so an entry that may be discarded must not fill a shared

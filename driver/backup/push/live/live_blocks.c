@@ -15,8 +15,8 @@ int dc_live_blocks_init(struct dc_live_blocks *l, const struct dc_disk_file *fil
                                  .compressed = malloc(DC_PACKING_MAX)};
     if (!l->compressed)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
-    dc_block_set_take(index, &l->base);
-    if ((l->base.n == 0 && dc_block_checksum_begin_chain(index, 1, id != NULL, err) != 0) ||
+    if (dc_block_set_take(index, &l->base, err) != 0 ||
+        (l->base.n == 0 && dc_block_checksum_begin_chain(index, 1, id != NULL, err) != 0) ||
         dc_block_checksum_method_init(&l->method, id, index,
                                       dc_export_format_name(file->format), err) != 0)
         return -1;
