@@ -16,3 +16,10 @@ decant_test(unit push_live
 foreach(call dc_file_read_at live_file_revalidate member_hash_path poll readdir)
     target_link_options(test_push_live PRIVATE LINKER:--wrap=${call})
 endforeach()
+foreach(test push_tracked push_unchanged)
+    decant_test(unit ${test} LINK decant_push PkgConfig::ZSTD SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c
+        ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/stored_chain.c)
+endforeach()
+foreach(call dc_file_read_at dc_fs_get_traits pack_open)
+    target_link_options(test_push_unchanged PRIVATE LINKER:--wrap=${call})
+endforeach()
