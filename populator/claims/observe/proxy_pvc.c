@@ -10,6 +10,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
+#include "shared/volumes/class_traits.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
 
@@ -126,6 +127,8 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
         .has_finalizer = dc_kube_has_finalizer(proxy, DC_CLAIM_FINALIZER),
         .deleting = dc_json_is_deleting(proxy),
         .deleted_for_ms = dc_deleted_for_ms(view, proxy),
+        .retains_private_storage =
+            dc_volume_is_retained(volume) && dc_volume_has_private_storage(view, volume),
         .retains_volume = would_retain_volume(view, proxy),
         .age_ms = get_age_ms(view, proxy),
     };

@@ -80,6 +80,12 @@ static bool may_leak_volume(const struct dc_proxy_facts *f)
            !f->provisioning_has_failed && f->age_ms < LATE_VOLUME_MS;
 }
 
+static bool has_late_volume(const struct dc_proxy_facts *f)
+{
+    return f->requester == DC_REQUESTER_GONE && f->volume == DC_PROXY_VOLUME_NEW &&
+           f->is_unbindable && !f->may_share_storage && f->retains_private_storage;
+}
+
 enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
 {
     const bool is_valid = dc_proxy_is_valid(f);
@@ -102,6 +108,8 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
     /* Deleting the proxy would release a volume that is somebody else's. */
     if (f->volume == DC_PROXY_VOLUME_FOREIGN)
         return DC_PROXY_REST;
+    if (has_late_volume(f))
+        return DC_PROXY_FREE_VOLUME;
     return (is_valid || may_leak_volume(f)) && f->volume == DC_PROXY_VOLUME_NONE
                ? DC_PROXY_AWAIT_VOLUME
                : DC_PROXY_DELETE;
@@ -117,6 +125,8 @@ struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const cha
         .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
         /* No pod can mount a PVC that cannot be bound. */
         .history = f->is_unbindable ? DC_HISTORY_UNUSED : DC_HISTORY_MAYBE_USED,
-        .storage = f->may_share_storage ? DC_STORAGE_SHARED : DC_STORAGE_UNKNOWN,
+        .storage = f->may_share_storage ? DC_STORAGE_SHARED
+                   : has_late_volume(f) ? DC_STORAGE_PRIVATE
+                                        : DC_STORAGE_UNKNOWN,
     });
 }

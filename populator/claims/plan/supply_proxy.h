@@ -32,6 +32,8 @@ struct dc_proxy_facts {
         DC_PROXY_VOLUME_FOREIGN
     } volume;
     bool volume_is_kept;
+    /* Kubernetes would retain the PV, although no other PV can use its storage. */
+    bool retains_private_storage;
     /*
      * Another PV may use the same directory, because the StorageClass has one per namespace or
      * names it after the PVC.
@@ -51,6 +53,8 @@ enum dc_proxy_step {
     DC_PROXY_MOVE_VOLUME,
     DC_PROXY_KEEP_VOLUME,
     DC_PROXY_DROP_FINALIZER,
+    /* Let Kubernetes delete a PV that has arrived after its requester was gone. */
+    DC_PROXY_FREE_VOLUME,
     DC_PROXY_DELETE,
 };
 

@@ -89,31 +89,14 @@ static void move_volume(struct dc_view *view, const struct dc_proxy_observation 
     dc_patch(out, DC_KUBE_PV, p->volume, &patch);
 }
 
-/*
- * Lets Kubernetes delete a PV that has arrived after its requester was gone. Returns false if
- * there is no such PV to change.
- */
-static bool free_late_volume(struct dc_view *view, const struct dc_proxy_observation *p,
-                             struct dc_outcome *out)
+static void free_volume(const struct dc_proxy_observation *p, struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-    const struct dc_proxy_facts *f = &p->facts;
-
-    if (f->requester != DC_REQUESTER_GONE || f->volume != DC_PROXY_VOLUME_NEW ||
-        !f->is_unbindable || f->may_share_storage || !dc_volume_is_retained(p->volume) ||
-        !dc_volume_has_private_storage(view, p->volume))
-        return false;
-    const struct dc_permit permit =
-        dc_judge_volume(&(struct dc_volume_facts){.uid = dc_uid(p->volume),
-                                                  .holder = DC_HOLDER_DECANT,
-                                                  .history = DC_HISTORY_UNUSED,
-                                                  .storage = DC_STORAGE_PRIVATE});
 
     dc_kube_patch_test_identity(&patch, p->volume, true);
-    if (!dc_allow_deletion(&patch, p->volume, permit))
-        return false;
-    dc_patch(out, DC_KUBE_PV, p->volume, &patch);
-    return true;
+    if (dc_allow_deletion(&patch, p->volume,
+                          dc_judge_proxy_volume(&p->facts, dc_uid(p->volume))))
+        dc_patch(out, DC_KUBE_PV, p->volume, &patch);
 }
 
 static void reconcile_proxy(struct dc_view *view, const json_t *proxy, void *state,
@@ -143,10 +126,12 @@ static void reconcile_proxy(struct dc_view *view, const json_t *proxy, void *sta
     case DC_PROXY_DROP_FINALIZER:
         out->finalizer = DC_FINALIZER_REMOVE;
         break;
+    case DC_PROXY_FREE_VOLUME:
+        free_volume(&p, out);
+        break;
     case DC_PROXY_DELETE:
-        if (!free_late_volume(view, &p, out))
-            dc_destroy_claim(out, proxy, p.volume,
-                             dc_judge_proxy_volume(&p.facts, dc_uid(p.volume)));
+        dc_destroy_claim(out, proxy, p.volume,
+                         dc_judge_proxy_volume(&p.facts, dc_uid(p.volume)));
         break;
     }
 }

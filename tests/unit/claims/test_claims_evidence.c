@@ -193,6 +193,40 @@ static const struct scene_case a_proxys_volume_is_ours_only_on_evidence[] = {
 
 SCENE_TEST(a_proxys_volume_is_ours_only_on_evidence, PROXY, inspect_proxy);
 
+static void inspect_orphan(struct scene *s)
+{
+    const struct dc_observer observer = {0};
+    struct dc_runtime_config config = *s->view->config;
+    struct dc_view view = *s->view;
+
+    config.release = json_object_get(s->objects, "uninstalling") != NULL;
+    view.config = &config;
+    view.wall_ms = INT64_C(1767225660000); /* 2026-01-01T00:01:00Z */
+    const struct dc_proxy_facts f =
+        dc_inspect_proxy(&view, &observer, scene_get(s, "proxy")).facts;
+
+    scene_add(s, true, "%dms", (int)f.age_ms);
+    SCENE_FLAG(s, f, retains_volume);
+    SCENE_FLAG(s, f, retains_private_storage);
+}
+
+#define RETAINED_PV "pv.spec.persistentVolumeReclaimPolicy=Retain "
+#define BLOCK_PV    "pv.spec.volumeMode=Block pv.spec.csi.driver=d "
+
+static const struct scene_case an_orphan_knows_what_would_be_retained[] = {
+    {"the class retains PVs", "", "60000ms retains_volume"},
+    {"it deletes them", "class.reclaimPolicy=Delete", "60000ms"},
+    {"Decant is being uninstalled", "uninstalling={}", "60000ms"},
+    {"the API server's clock is ahead", CREATED("proxy", "01:01"), "0ms retains_volume"},
+    {"the PV's storage may be shared", RETAINED_PV, "60000ms retains_volume"},
+    {"it is private", RETAINED_PV BLOCK_PV, "60000ms retains_volume retains_private_storage"},
+    {"the PV will be deleted", BLOCK_PV "pv.spec.persistentVolumeReclaimPolicy=Delete",
+     "60000ms retains_volume"},
+};
+
+SCENE_TEST(an_orphan_knows_what_would_be_retained, PROXY CREATED("proxy", "00:00"),
+           inspect_orphan);
+
 /* --- Static PVs --- */
 
 static void find_static_volume(struct scene *s)

@@ -37,6 +37,29 @@ TEST(a_proxy_pvc_hands_over_its_volume_and_is_deleted)
 
 #define ORPHAN f.requester = DC_REQUESTER_GONE, RELEASED, f.retains_volume = true
 
+#define LATE ORPHAN, NEW_VOLUME, f.retains_private_storage = true
+
+static bool may_delete_volume(struct dc_proxy_facts f)
+{
+    return dc_judge_proxy_volume(&f, "pv").may_delete;
+}
+
+TEST(a_late_volume_is_freed_only_if_it_is_private_and_unused)
+{
+    EXPECT(FREE_VOLUME, LATE);
+    EXPECT(DELETE, LATE, f.retains_private_storage = false);
+    EXPECT(DELETE, LATE, f.requester = DC_REQUESTER_SERVED);
+    EXPECT(DELETE, LATE, f.volume = DC_PROXY_VOLUME_RELEASED);
+    EXPECT(DELETE, LATE, f.volume_is_kept = true, MAY_SHARE);
+    EXPECT(DELETE, LATE, f.volume_is_kept = true, f.is_unbindable = false);
+
+    struct dc_proxy_facts f = as_created;
+    LATE;
+    assert_true(may_delete_volume(f));
+    f.retains_private_storage = false;
+    assert_false(may_delete_volume(f));
+}
+
 TEST(an_orphan_waits_for_a_volume_that_would_be_retained)
 {
     EXPECT(AWAIT_VOLUME, ORPHAN, f.age_ms = 59999);
