@@ -180,6 +180,12 @@ static void start_export(TYPE(StartExportRequest) req)
 
         if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_FAILED))
             report_failure(s->error);
+        if (s->read_summary)
+            (void)fprintf(stderr, "read=%llu changed=%llu skipped=%llu reason=%s\n",
+                          (unsigned long long)s->read_summary->files_read,
+                          (unsigned long long)s->read_summary->files_changed,
+                          (unsigned long long)s->read_summary->files_skipped,
+                          s->read_summary->full_read_reason);
         if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SUCCEEDED) ||
             (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SERVING) && s->digest[0]))
             report_success(s->digest, s->stored_bytes, s->resumed_bytes, s->content);
@@ -193,6 +199,7 @@ static void start_push(void)
     TYPE(StartExportRequest) req = CONSTANT(START_EXPORT_REQUEST__INIT);
     TYPE(PushExport) push = CONSTANT(PUSH_EXPORT__INIT);
     TYPE(ChainExport) chain = CONSTANT(CHAIN_EXPORT__INIT);
+    TYPE(VolumeCapture) capture = CONSTANT(VOLUME_CAPTURE__INIT);
     TYPE(Destination) to = CONSTANT(DESTINATION__INIT);
     TYPE(HttpSource) bucket = CONSTANT(HTTP_SOURCE__INIT);
     TYPE(RegistrySource) registry = CONSTANT(REGISTRY_SOURCE__INIT);
@@ -212,6 +219,9 @@ static void start_push(void)
     push.format = chain.format = get("format", "");
     push.requires_all_files = get_number("all-files", "0");
     chain.changes_since = get("since", "");
+    capture.source_id = get("origin", "");
+    capture.time = (int64_t)get_number("captured", "0");
+    chain.capture = &capture;
     req.action_case = CONSTANT(START_EXPORT_REQUEST__ACTION_PUSH);
     req.push = &push;
     if (strstr(get("url", ""), ".decant-chain")) {

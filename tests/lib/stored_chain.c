@@ -21,8 +21,8 @@ struct dc_push_result t_push_chain(unsigned number, bool is_incremental,
                                    struct dc_push_spec spec)
 {
     dc_autofree char *here = get_current_dir_name();
-    dc_autofree char *url = dc_xasprintf("%s/backups/%u/v.decant-chain", here, number);
-    dc_autofree char *base = dc_xasprintf("%u", number - 1);
+    dc_autofree char *url = dc_asprintf("%s/backups/%u/v.decant-chain", here, number);
+    dc_autofree char *base = dc_asprintf("%u", number - 1);
     struct dc_push_result result;
     struct dc_err err = {0};
 
@@ -39,7 +39,7 @@ struct dc_push_result t_push_chain(unsigned number, bool is_incremental,
 
 static char *read_object(unsigned number, const char *reference, size_t *ret_len)
 {
-    dc_autofree char *path = dc_xasprintf("backups/%u/%s", number, reference);
+    dc_autofree char *path = dc_asprintf("backups/%u/%s", number, reference);
 
     return t_read_file(path, ret_len);
 }
@@ -58,7 +58,8 @@ void t_check_chain(unsigned number, const char *wanted, size_t len)
     assert_int_equal(dc_chain_parse_end(&parser, &err), 0);
     for (unsigned i = 0; i < x.n_objects; i++)
         objects[i] = read_object(number, x.objects[i].reference, &size);
-    for (const struct dc_chain_block *b = x.blocks; b < x.blocks + x.n_blocks; b++, at += size) {
+    for (const struct dc_chain_block *b = x.blocks; b < x.blocks + x.n_blocks;
+         b++, at += size) {
         size = ZSTD_decompress(got + at, len - at, objects[b->object] + b->off, b->len);
         assert_false(ZSTD_isError(size));
     }

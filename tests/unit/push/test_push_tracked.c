@@ -20,13 +20,14 @@ static uint8_t bitmap[PIECES / 8];
 static _Atomic uint64_t bytes_read;
 
 /* A device in a reader pod, which needs no privileges. */
-static int serve_device(struct dc_volume_channel *c, const struct dc_volume_call *call, void *to,
-                        struct dc_volume_reply *ret, struct dc_err *err)
+static int serve_device(struct dc_volume_channel *c, const struct dc_volume_call *call,
+                        void *to, struct dc_volume_reply *ret, struct dc_err *err)
 {
     (void)c, (void)err;
     *ret = (struct dc_volume_reply){0};
     if (call->operation == DC_VOLUME_DESCRIBE) {
-        *(struct dc_volume_info *)to = (struct dc_volume_info){.size = SIZE, .content.known = true};
+        *(struct dc_volume_info *)to =
+            (struct dc_volume_info){.size = SIZE, .content.known = true};
     } else if (call->operation != DC_VOLUME_CHECK) {
         ret->len = DC_MIN(call->cap, SIZE - call->off);
         memcpy(to, disk + call->off, ret->len);
@@ -118,7 +119,8 @@ TEST(a_change_that_the_driver_omits_is_found_within_thirty_backups)
 
         start_chain();
         write_piece(pieces[i], false);
-        for (; !t_push_chain(number, true, make_spec(number)).read.found_hidden_change; number++)
+        for (; !t_push_chain(number, true, make_spec(number)).read.found_hidden_change;
+             number++)
             assert_true(number < DC_CAPTURE_TURNS);
         t_check_chain(number, disk, SIZE);
     }

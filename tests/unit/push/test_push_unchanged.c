@@ -110,7 +110,7 @@ static void check_archive(unsigned number)
 
 static char *read_entries(unsigned number, size_t *ret_len)
 {
-    dc_autofree char *path = dc_xasprintf("backups/%u/v.decant-files", number);
+    dc_autofree char *path = dc_asprintf("backups/%u/v.decant-files", number);
     dc_autofree char *table = t_read_file(path, ret_len);
     const char *sections = strstr(table, "\nfiles ");
 
@@ -134,7 +134,8 @@ static struct dc_read_summary back_up(unsigned number, struct dc_push_spec spec)
     assert_int_equal(result.record.space, full.record.space);
     assert_int_equal(result.record.inodes, full.record.inodes);
     /* The head has the checksums of the entries, and of the blocks' lengths. */
-    dc_autofree char *got = read_entries(number, &len), *wanted = read_entries(FULL + number, &len);
+    dc_autofree char *got = read_entries(number, &len),
+                     *wanted = read_entries(FULL + number, &len);
     assert_string_equal(got, wanted);
     opened_files = opened;
     await_next_tick();
@@ -165,7 +166,8 @@ static void rewrite_keeping_mtime(void)
     assert_int_equal(stat("tree/d01/30", &was), 0);
     t_write_file("tree/d01/30", data + 5000, (size_t)was.st_size);
     assert_int_equal(
-        utimensat(AT_FDCWD, "tree/d01/30", (struct timespec[]){was.st_atim, was.st_mtim}, 0), 0);
+        utimensat(AT_FDCWD, "tree/d01/30", (struct timespec[]){was.st_atim, was.st_mtim}, 0),
+        0);
 }
 
 /* The files keep their ctimes, and the hard link gets another target. */
