@@ -386,6 +386,11 @@ spec:
                   type: string
                   maxLength: 253
                   description: Name of the Secret with the token.
+                listedFiles:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  description: Number of files and directories listed so far, while a download is being prepared.
                 ttlExpirationTime:
                   type: string
                   format: date-time
@@ -395,6 +400,11 @@ spec:
                   description: Progress of the transfer to the destination.
                   properties:
                     progress: {type: string, maxLength: 8, description: "Percentage of the volume that is stored, such as 47%."}
+                    listedFiles: &listed
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      description: Number of files and directories listed so far. A volume's files are listed before any of them is stored.
                     storedBytes: {type: integer, format: int64, minimum: 0, description: Number of bytes stored at the destination.}
                     resumedBytes:
                       type: integer
@@ -471,6 +481,7 @@ spec:
                             format: int64
                             minimum: 0
                             description: Part of storedBytes that an earlier attempt had sent.
+                          listedFiles: *listed
                           verifiedBytes: *verified
                           size: {type: integer, format: int64, minimum: 0, description: Size of the disk or tar in bytes.}
                           neededBytes: {type: integer, format: int64, minimum: 0, description: Space that the restored files take in blocks of 4 KiB.}

@@ -221,6 +221,12 @@ void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, 
     (void)snprintf(ret, room + 1, "%3d%% [%s] %s", percent, bar, tail);
 }
 
+const char *copy_listing_text(uint64_t files, char ret[COPY_LINE])
+{
+    (void)snprintf(ret, COPY_LINE, "listing files: %" PRIu64 " so far", files);
+    return ret;
+}
+
 static json_t *number_or_null(bool is, uint64_t n)
 {
     return is ? json_integer((json_int_t)n) : json_null();
@@ -272,7 +278,10 @@ static void display_bar(struct copy_display *d, bool ended)
 {
     char line[COPY_LINE];
 
-    copy_bar_text(&d->last, &d->rate, ended, get_terminal_columns(), line);
+    if (d->listed_files > 0 && d->last.state == DC_FILL_OPENING && !ended)
+        (void)copy_listing_text(d->listed_files, line);
+    else
+        copy_bar_text(&d->last, &d->rate, ended, get_terminal_columns(), line);
     fprintf(stderr, "\r%s\033[K", line); /* ESC [K clears the rest of the line. */
     fflush(stderr);
     d->drawn = true;
@@ -281,19 +290,27 @@ static void display_bar(struct copy_display *d, bool ended)
 static void display_json(struct copy_display *d, bool ended)
 {
     dc_autojson json_t *j = copy_progress_json(&d->last, &d->rate, ended);
-    dc_autofree char *text = j ? dc_json_text(j) : NULL;
 
+    if (d->listed_files > 0)
+        (void)json_object_set_new(j, "files_listed", json_integer((json_int_t)d->listed_files));
+    dc_autofree char *text = j ? dc_json_text(j) : NULL;
     if (text)
         fprintf(stderr, "%s\n", text);
 }
 
 static void display_draw(struct copy_display *d, bool ended)
 {
-    copy_rate_add(&d->rate, dc_clock_ns(), &d->last);
+    d->drawn_ns = dc_clock_ns();
+    copy_rate_add(&d->rate, d->drawn_ns, &d->last);
     if (d->mode == COPY_PROGRESS_BAR)
         display_bar(d, ended);
     else
         display_json(d, ended);
+}
+
+static unsigned get_redraw_interval_ms(const struct copy_display *d)
+{
+    return d->mode == COPY_PROGRESS_BAR ? BAR_MS : JSON_MS;
 }
 
 /* Redraws on a timer rather than on progress events, so that a stalled source is visible. */
@@ -301,7 +318,7 @@ static void display_tick(struct dc_loop_timer *t)
 {
     struct copy_display *d = dc_container_of(t, struct copy_display, tick);
 
-    dc_loop_timer_arm(d->loop, t, d->mode == COPY_PROGRESS_BAR ? BAR_MS : JSON_MS);
+    dc_loop_timer_arm(d->loop, t, get_redraw_interval_ms(d));
     display_draw(d, false);
 }
 
@@ -326,6 +343,14 @@ void copy_display_update(struct copy_display *d, const struct dc_fill_progress *
     if (p->waits[0] && strcmp(p->waits, d->last.waits) != 0 && d->mode != COPY_PROGRESS_JSON)
         fprintf(stderr, "%sdecant: waiting: %s\n", d->drawn ? "\r\033[K" : "", p->waits);
     d->last = *p;
+}
+
+void copy_display_show_listing(struct copy_display *d, uint64_t files)
+{
+    d->listed_files = files;
+    if (d->mode != COPY_PROGRESS_NONE &&
+        dc_clock_ns() - d->drawn_ns >= get_redraw_interval_ms(d) * DC_NS_PER_MS)
+        display_tick(&d->tick);
 }
 
 void copy_display_close(struct copy_display *d, bool ended)

@@ -44,6 +44,8 @@ bool copy_eta(const struct dc_fill_progress *p, const struct copy_rate *r, uint6
 const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT]);
 
 #define COPY_LINE 512
+/* Formats a line such as "listing files: 1200000 so far". Returns ret. */
+const char *copy_listing_text(uint64_t files, char ret[COPY_LINE]);
 /* Formats the progress bar for a terminal of the given width, without a newline. */
 void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
                    unsigned columns, char ret[COPY_LINE]);
@@ -62,11 +64,17 @@ struct copy_display {
     struct dc_loop_timer tick;
     struct dc_fill_progress last;
     struct copy_rate rate;
+    uint64_t listed_files, drawn_ns;
     bool drawn; /* The current terminal line shows a bar. */
 };
 
 void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_progress mode);
 /* Stores the progress for the next redraw. */
 void copy_display_update(struct copy_display *d, const struct dc_fill_progress *p);
+/*
+ * Shows how many files of a tree have been listed, until the transfer begins. It redraws by
+ * itself, because a listing may keep the loop from running.
+ */
+void copy_display_show_listing(struct copy_display *d, uint64_t files);
 /* Shows the final state and ends the line. `ended` means success. */
 void copy_display_close(struct copy_display *d, bool ended);

@@ -448,6 +448,10 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
 
     if (!c->interrupted && dc_source_hold_renew(&c->hold, &c->hold_err) != 0)
         c->interrupted = true;
+    if (p->listed_files > 0 && p->disk_size == 0) {
+        copy_display_show_listing(&c->display, p->listed_files);
+        return;
+    }
     c->shown.state = DC_FILL_WRITING;
     c->shown.written = c->shown.pulled = p->disk;
     c->shown.image = c->shown.total = p->disk_size;

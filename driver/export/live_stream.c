@@ -16,6 +16,7 @@ struct dc_live_stream {
     const char *directory;
     struct dc_threads thread;
     atomic_bool is_stopped;
+    _Atomic uint64_t listed_files;
 
     struct dc_monitor monitor; /* Protects the fields below. */
     struct dc_live_estimate estimate;
@@ -31,6 +32,11 @@ static bool is_stopped(void *arg, struct dc_err *err)
 {
     (void)err;
     return ((struct dc_live_stream *)arg)->is_stopped;
+}
+
+static void record_listed_files(void *arg, uint64_t files)
+{
+    ((struct dc_live_stream *)arg)->listed_files = files;
 }
 
 static bool put_bytes(void *arg, const void *data, size_t len)
@@ -57,7 +63,8 @@ static bool put_bytes(void *arg, const void *data, size_t len)
 static void run_stream(void *arg, unsigned index)
 {
     struct dc_live_stream *s = arg;
-    const struct dc_export_cancel_hook watch = {is_stopped, s};
+    struct dc_export_cancel_hook watch = {
+        .stopped = is_stopped, .on_listed = record_listed_files, .arg = s};
     struct dc_live_estimate estimate;
     struct dc_err err = {0};
 
@@ -67,6 +74,7 @@ static void run_stream(void *arg, unsigned index)
         s->estimate = estimate;
         dc_monitor_wake_all(&s->monitor);
         dc_monitor_unlock(&s->monitor);
+        watch.on_listed = NULL; /* From here on, the frames show the progress. */
         (void)dc_live_pack_write(s->directory, &watch, &(struct dc_pack_out){put_bytes, s},
                                  &err);
     }
@@ -107,6 +115,11 @@ void dc_live_stream_stop_at(struct dc_live_stream **s)
 }
 
 /* --- Calls --- */
+
+uint64_t dc_live_stream_count_listed_files(const struct dc_live_stream *s)
+{
+    return s->listed_files;
+}
 
 int dc_live_stream_get_estimate(struct dc_live_stream *s, uint64_t until_ns,
                                 struct dc_live_estimate *ret, struct dc_err *err)

@@ -14,6 +14,9 @@ int dc_live_stream_start(const char *directory, struct dc_live_stream **ret,
 /* Stops and frees *s, if it is not NULL, and sets it to NULL. No call may be running. */
 void dc_live_stream_stop_at(struct dc_live_stream **s);
 
+/* Returns how many files the estimate has counted so far. Thread-safe. */
+uint64_t dc_live_stream_count_listed_files(const struct dc_live_stream *s);
+
 /*
  * These functions are thread-safe. They wait until `until_ns` on dc_clock_ns() at most, and
  * fail with the thread's error.

@@ -45,7 +45,7 @@ static void run_stream(void *arg, unsigned index)
 {
     struct dc_tree_stream *s = arg;
     DC_AUTO(dc_tree_reader_close_at) struct dc_tree_reader *reader = NULL;
-    const struct dc_export_cancel_hook watch = {is_unwanted, s};
+    const struct dc_export_cancel_hook watch = {.stopped = is_unwanted, .arg = s};
     const struct dc_pack_out out = {send_bytes, s};
     char left_out[DC_LEFT_OUT_SIZE];
 

@@ -50,6 +50,13 @@ static bool is_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
+static void send_listed_files(void *arg, uint64_t files)
+{
+    (void)arg;
+    sandbox_notify_parent(
+        &(struct sandbox_message){.type = SANDBOX_ALIVE, .listed_files = files});
+}
+
 static int send_block_offsets(struct tree_server *s, size_t max_blocks,
                               struct sandbox_result *ret, struct dc_err *err)
 {
@@ -68,7 +75,8 @@ static int send_block_offsets(struct tree_server *s, size_t max_blocks,
 static void run_call(struct tree_server *s, const struct sandbox_call *call,
                      struct sandbox_result *ret, struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {is_stopped, NULL};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped,
+                                                .on_listed = send_listed_files};
     struct dc_tree_reader *r = s->reader;
     bool is_all = false;
 

@@ -53,7 +53,7 @@ enum {
 enum sandbox_type {
     /* Notifications, which get no response. */
     SANDBOX_READY, /* Always first. `number` is the mask of missing sandbox features. */
-    SANDBOX_ALIVE,
+    SANDBOX_ALIVE, /* From a tree reader, `listed_files` is the progress of its listing. */
     SANDBOX_PROGRESS,
     SANDBOX_DONE,         /* The last message of a job. */
     SANDBOX_JOURNAL_PART, /* Appends `text` to the data for the next SANDBOX_WRITE_JOURNAL. */
@@ -161,6 +161,7 @@ struct sandbox_message {
         union sandbox_address address;
         struct sandbox_report report;
         struct sandbox_result result;
+        uint64_t listed_files;
         struct {
             uint64_t off, len;
         } range;

@@ -184,7 +184,9 @@ static int run_call(struct sandboxed_tree *t, const struct sandbox_call *call,
         /* A call without a watch cannot be cancelled, so limit its requests. */
         if (!context.watch && requests == REQUESTS_MAX)
             return kill_for_protocol_error(t, err);
-        if (serve_request(t, context, err) != 0)
+        if (t->got.type == SANDBOX_ALIVE && context.watch)
+            dc_export_report_listed(context.watch, t->got.listed_files);
+        else if (serve_request(t, context, err) != 0)
             return -1;
     }
     if (t->has_ended)

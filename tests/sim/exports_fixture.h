@@ -64,6 +64,7 @@ void reports_an_unreachable_agent(void);
 void pushes_from_another_node(void);
 void stays_stuck_until_progress(void);
 void warns_of_a_slow_attach(void);
+void reports_a_long_listing(void);
 
 /* exports_encrypted.c: two keys, helpers for the Secret "key", and the scenarios */
 extern const char first_key[], second_key[];

@@ -95,6 +95,22 @@ void stays_stuck_until_progress(void)
     delete_and_await(export);
 }
 
+void reports_a_long_listing(void)
+{
+    sim_allow_faults(false);
+    const json_t *export = create_scripted_export("");
+
+    for (unsigned minute = 0; minute < 4; minute++) {
+        reported.listed_files += 1000;
+        sim_run_for(SIM_MINUTE);
+    }
+    assert_int_equal(sim_events(export, "AttachSlow"), 0);
+    assert_int_equal(dc_json_int(sim_latest(export), "status.listedFiles"), 4000);
+    assert_true(export_says(export, "are being listed"));
+    sim_within(2 * SIM_MINUTE, export_says(export, "has made no progress for 2 minutes"));
+    delete_and_await(export);
+}
+
 void warns_of_a_slow_attach(void)
 {
     const json_t *export = create_scripted_export("");

@@ -143,7 +143,7 @@ static void a_request_that_fails_stops_no_other(void)
 static struct {
     Decant__V1alpha1__ExportPhase phase;
     Decant__V1alpha1__ExportQueue queue;
-    uint64_t verified_bytes, bytes_per_step;
+    uint64_t verified_bytes, bytes_per_step, listed_files, files_per_step;
     char waits_for[64];
 } push;
 
@@ -152,6 +152,9 @@ static void describe_push(Decant__V1alpha1__ExportStatus *status)
     status->phase = push.phase;
     status->verified_bytes = push.verified_bytes;
     status->waits_for = push.waits_for;
+    status->listed_files = push.listed_files;
+    if (push.listed_files > 0)
+        status->size = status->read_bytes = status->stored_bytes = 0;
     if (push.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING)
         status->queue = &push.queue;
 }
@@ -182,6 +185,7 @@ static bool is_abandoned_within(unsigned hours)
     for (unsigned passed = 0; passed < hours; passed += 2) {
         sim_shift_wall_clock((int64_t)(2 * SIM_HOUR));
         push.verified_bytes += push.bytes_per_step;
+        push.listed_files += push.files_per_step;
         sim_patch(world.export, "{metadata: {annotations: {time: '%s'}}}", sim_timestamp());
         sim_run_for(5 * SIM_SECOND);
     }
@@ -205,6 +209,20 @@ static void a_read_back_is_progress(void)
     assert_false(is_abandoned_within(60));
     assert_int_equal(dc_json_int(sim_latest(child), "status.push.verifiedBytes"), 30 * DC_GIB);
     push.bytes_per_step = 0;
+    assert_false(is_abandoned_within(22));
+    assert_true(is_abandoned_within(4));
+    end_pushes();
+}
+
+static void a_listing_is_progress(void)
+{
+    const json_t *child = begin_push(DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING);
+
+    push.files_per_step = DC_GIB;
+    assert_false(is_abandoned_within(60));
+    assert_int_equal(dc_json_int(sim_latest(child), "status.push.listedFiles"), 30 * DC_GIB);
+    assert_true(export_says(child, "are being listed"));
+    push.files_per_step = 0;
     assert_false(is_abandoned_within(22));
     assert_true(is_abandoned_within(4));
     end_pushes();
@@ -537,6 +555,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_request_that_fails_stops_no_other, 1),
     SCENARIO(an_empty_namespace_fails_only_once_it_had_data, 3),
     SCENARIO(a_read_back_is_progress, 1),
+    SCENARIO(a_listing_is_progress, 1),
     SCENARIO(a_read_back_without_progress_is_abandoned, 1),
     SCENARIO(a_queued_backup_says_why_and_is_kept, 1),
     SCENARIO(a_suspended_copy_ignores_its_request, 1),

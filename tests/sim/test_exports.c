@@ -655,6 +655,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(reports_an_unreachable_agent, .max_runs = 1),
     WITH_AGENTS(stays_stuck_until_progress, .max_runs = 1),
     WITH_AGENTS(warns_of_a_slow_attach, .max_runs = 1),
+    WITH_AGENTS(reports_a_long_listing, .max_runs = 1),
     WITH_AGENTS(pushes_from_another_node, .max_runs = 1),
     WITH_CLAIMS(serves_a_rounded_snapshot, .max_runs = 2),
     WITH_CLAIMS(reports_a_refused_snapshot, .max_runs = 1),

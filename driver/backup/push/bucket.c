@@ -219,10 +219,19 @@ static unsigned count_threads(const struct dc_push_spec *s)
     return (unsigned)DC_MIN(dc_count_processors(), DC_MAX(affordable, (uint64_t)1));
 }
 
+static void report_listed_files(void *arg, uint64_t files)
+{
+    struct dc_bucket_push *p = arg;
+
+    p->result.progress.listed_files = files;
+    dc_push_report_progress(p);
+}
+
 static int open_push(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
-    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = dc_push_is_stopped, .on_listed = report_listed_files, .arg = p};
     const struct dc_store_access access = {.loop = s->loop,
                                            .spec = &s->to,
                                            .max_tries = s->max_tries,
@@ -243,6 +252,7 @@ static int open_push(struct dc_bucket_push *p, struct dc_err *err)
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tree;
     p->result.content = p->file.disk.disk.content;
+    dc_push_report_progress(p);
     return s->to.key ? begin_encryption(p, err) : 0;
 }
 

@@ -26,6 +26,7 @@ struct dc_push_progress {
     uint64_t disk, disk_size; /* Disk bytes covered by the data sent, and the disk's size. */
     uint64_t checked;         /* Bytes read back for verification, or 0 before that starts. */
     uint64_t base_checked; /* Bytes of base backups that were verified because they changed. */
+    uint64_t listed_files; /* Of a tree. `disk_size` is 0 until all of them are listed. */
     unsigned retries;
     const char *wait_reason; /* Status text that explains a pending retry, or "". */
 };

@@ -83,7 +83,7 @@ static void send_progress(void *arg, const struct dc_push_progress *p)
 
     if (p->sent == told->sent && p->disk == told->disk && p->disk_size == told->disk_size &&
         p->checked == told->checked && p->base_checked == told->base_checked &&
-        strcmp(p->wait_reason, c->told.waits) == 0)
+        p->listed_files == told->listed_files && strcmp(p->wait_reason, c->told.waits) == 0)
         return;
     c->told.progress = *p;
     (void)snprintf(c->told.waits, sizeof c->told.waits, "%s", p->wait_reason);

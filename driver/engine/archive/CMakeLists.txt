@@ -2,7 +2,8 @@
 decant_library(archive CONVERSION
     SOURCES access.c ceph_fuse.c deferred_dir_meta.c delegated_meta.c entry_cache.c entry_metadata.c
         entry_path.c entry_reader.c file_content.c file_readback.c file_record.c hard_links.c
-        list_entries.c member_list.c member_scan.c meta_place.c mounted_data.c omitted_items.c
+        list_entries.c listing_progress.c
+        member_list.c member_scan.c meta_place.c mounted_data.c omitted_items.c
         overrides.c pack.c pack_entry.c patterns.c pax_header.c safe_paths.c sorter.c sparse_map.c
         spool.c tar_entries.c tar_header.c tree_fingerprint.c tree_walk.c unpack.c unpack_log.c
         untar_sink.c ustar_block.c virtual_entry.c virtual_tar.c work_directory.c xattrs.c

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "archive/entry_path.h"
+#include "archive/listing_progress.h"
 #include "archive/sorter.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
@@ -40,6 +41,7 @@ struct walk {
     struct spool *names, unsorted_names;
     struct spool_window window;
     char window_bytes[8 * WALK_NAME_SIZE];
+    struct listing_progress progress;
     struct sorter sorter;
     char last_sorted_name[WALK_NAME_SIZE];
     struct level levels[WALK_DEPTH_MAX];
@@ -63,7 +65,7 @@ static int check_cancelled(const struct walk *w, struct dc_err *err)
 /* --- Reading a directory --- */
 
 /* Sets *ret to the next name, or to NULL at the end. */
-static int read_name(const struct walk *w, DIR *dir, const char **ret, struct dc_err *err)
+static int read_name(struct walk *w, DIR *dir, const char **ret, struct dc_err *err)
 {
     const struct dirent *d;
 
@@ -78,6 +80,8 @@ static int read_name(const struct walk *w, DIR *dir, const char **ret, struct dc
     }
     if (!d && errno != 0)
         return dc_fail(err, DC_REMOTE, errno, "read the directory");
+    if (d)
+        listing_progress_add_step(&w->progress);
     *ret = d ? d->d_name : NULL;
     return 0;
 }
@@ -243,6 +247,7 @@ static int visit_next_name(struct walk *w, struct dc_err *err)
         leave_directory(w);
         return rc;
     }
+    listing_progress_add_step(&w->progress);
     if (w->depth == 1 && is_skipped_at_top(w, name))
         return 0;
     const size_t size = strlen(name) + 1;
@@ -308,6 +313,7 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     w->spec = spec;
+    w->progress.watch = spec->watch;
     w->root = *spec->root;
     w->root.crosses_mounts = true;
     w->unsorted_names = spool_in_spill_dir(spec->spill_dir);
@@ -320,6 +326,7 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
         .runs = spool_in_spill_dir(spec->spill_dir)};
     w->path[0] = '.';
     const int rc = visit_all(w, err);
+    listing_progress_report(&w->progress);
     if (rc != 0 && err->kind != DC_CANCELLED)
         (void)dc_wrap(err, "%s", entry_path_show(w->path, show));
     while (w->depth > 0)

@@ -229,8 +229,10 @@ static int scan_tree(struct dc_copy_stream *s, const Decant__V1alpha1__TreeScan 
         s->scan_number = scan->number;
         return dc_tree_scan_start(s->dir, scan->reads_data, &s->scan, err);
     }
-    if (!dc_tree_scan_wait(s->scan, WAIT_MS))
+    if (!dc_tree_scan_wait(s->scan, WAIT_MS)) {
+        r->listed_files = dc_tree_scan_count_listed_files(s->scan);
         return 0;
+    }
     if (dc_tree_scan_get_result(s->scan, &summary, err) != 0)
         return -1;
     return write_summary(&summary, r, err);

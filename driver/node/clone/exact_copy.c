@@ -20,6 +20,7 @@ static void report_progress(const struct fill_run *r, const struct dc_tree_scan 
     dc_job_get_status(r->agent->table, r->job, &status);
     status.progress.verified = dc_tree_scan_get_bytes_read(scan);
     dc_job_set_progress(r->agent->table, r->job, &status.progress);
+    dc_job_set_listed_files(r->agent->table, r->job, dc_tree_scan_count_listed_files(scan));
 }
 
 /* The controller chooses the size of the next volume by this number. */
@@ -57,8 +58,11 @@ static int start_source_scan(const struct fill_run *r, bool reads_data,
 static int await_source_scan(const struct fill_run *r, struct dc_tree_scan *scan,
                              struct dc_tree_summary *ret, struct dc_err *err)
 {
-    return r->remote ? dc_remote_source_await_scan(r->remote, ret, err)
-                     : await_scan(r, scan, ret, err);
+    const int rc = r->remote ? dc_remote_source_await_scan(r->remote, ret, err)
+                             : await_scan(r, scan, ret, err);
+
+    dc_job_set_listed_files(r->agent->table, r->job, 0);
+    return rc;
 }
 
 int dc_exact_copy_check_space(struct fill_run *r, struct dc_tree_summary *ret_before,

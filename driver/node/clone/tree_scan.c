@@ -11,7 +11,7 @@
 struct dc_tree_scan {
     struct dc_tree_sum_spec spec;
     struct dc_threads thread;
-    _Atomic uint64_t bytes_read;
+    _Atomic uint64_t bytes_read, listed_files;
     atomic_bool is_cancelled;
     struct dc_monitor monitor;
     /* Protected by `monitor`. Until it is set, only the scan thread may access the results. */
@@ -25,6 +25,7 @@ static bool count_bytes(void *arg, uint64_t bytes)
     struct dc_tree_scan *scan = arg;
 
     scan->bytes_read += bytes;
+    scan->listed_files += bytes == 0;
     return !scan->is_cancelled;
 }
 
@@ -77,6 +78,11 @@ bool dc_tree_scan_wait(struct dc_tree_scan *scan, unsigned timeout_ms)
 uint64_t dc_tree_scan_get_bytes_read(const struct dc_tree_scan *scan)
 {
     return scan->bytes_read;
+}
+
+uint64_t dc_tree_scan_count_listed_files(const struct dc_tree_scan *scan)
+{
+    return scan->listed_files;
 }
 
 int dc_tree_scan_get_result(const struct dc_tree_scan *scan, struct dc_tree_summary *ret,

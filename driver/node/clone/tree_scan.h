@@ -14,6 +14,7 @@ int dc_tree_scan_start(const char *directory, bool reads_data, struct dc_tree_sc
 /* Returns true once the scan has ended, or false after the timeout. */
 bool dc_tree_scan_wait(struct dc_tree_scan *scan, unsigned timeout_ms);
 uint64_t dc_tree_scan_get_bytes_read(const struct dc_tree_scan *scan);
+uint64_t dc_tree_scan_count_listed_files(const struct dc_tree_scan *scan);
 /* Call only after the scan has ended. */
 int dc_tree_scan_get_result(const struct dc_tree_scan *scan, struct dc_tree_summary *ret,
                             struct dc_err *err);

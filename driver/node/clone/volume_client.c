@@ -199,6 +199,9 @@ int dc_volume_client_call(struct dc_volume_client *c, const request *req, respon
     while (!is_stopped(c)) {
         *ret = call_once(c, req, err);
         if (*ret) {
+            if ((*ret)->listed_files > 0)
+                dc_job_set_listed_files(c->agent->table, c->job,
+                                        DC_MIN((*ret)->listed_files, UINT32_MAX));
             if (!(*ret)->ready && (*ret)->data.len == 0)
                 sleep_until(begun_ns + NOT_READY_NS);
             return 0;

@@ -47,7 +47,8 @@ void dc_volume_client_resume(struct dc_volume_client *c);
 /*
  * Makes a call, and repeats it for a few seconds while the server is unreachable. `req` needs
  * no ID and generation. The response may not be `ready`. Fails with DC_CANCELLED if the job is
- * cancelled or the client is stopped. Thread-safe.
+ * cancelled or the client is stopped. The progress of a listing goes to the job's status.
+ * Thread-safe.
  */
 int dc_volume_client_call(struct dc_volume_client *c,
                           const Decant__V1alpha1__ReadVolumeRequest *req,

@@ -81,6 +81,8 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
     const bool changes_phase = (now->checked > 0) != p->verifies;
     const uint64_t verified = now->base_checked + now->checked;
 
+    if (now->listed_files > 0) /* A reader pod reports its own listing. */
+        dc_job_set_listed_files(p->agent->table, p->job, now->listed_files);
     if (to->size == now->disk_size && to->stored == now->sent && to->read == now->disk &&
         to->verified == verified && strcmp(to->waits, now->wait_reason) == 0)
         return;

@@ -129,7 +129,7 @@ static enum dc_export_format find_missing_digest(struct dc_served_exports *all,
 static int compute_digest(struct dc_served_export *e, enum dc_export_format format,
                           struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {is_stopped, e};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = e};
     struct dc_served_exports *all = &e->agent->served_exports;
     char digest[DC_DIGEST_TEXT];
 
@@ -172,11 +172,19 @@ static int make_etag(struct dc_served_export *e, struct dc_err *err)
     return dc_sha256_hex(text, strlen(text), e->etag, err);
 }
 
+static void report_listed_files(void *arg, uint64_t files)
+{
+    const struct dc_served_export *e = arg;
+
+    dc_job_set_listed_files(e->agent->table, e->job, files);
+}
+
 static int serve_volume(struct dc_served_export *e, struct dc_err *err)
 {
     struct dc_agent *agent = e->agent;
     struct dc_job *job = e->job;
-    const struct dc_export_cancel_hook watch = {is_stopped, e};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = is_stopped, .on_listed = report_listed_files, .arg = e};
     struct dc_tree_opener opener = agent->tree_opener;
 
     opener.remote = dc_remote_volume_get_channel(e->remote);

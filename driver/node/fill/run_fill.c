@@ -626,6 +626,7 @@ static bool on_checksum_progress(void *arg, uint64_t bytes)
     dc_job_get_status(r->agent->table, r->job, &v);
     v.progress.verified += bytes;
     dc_job_set_progress(r->agent->table, r->job, &v.progress);
+    dc_job_set_listed_files(r->agent->table, r->job, v.listed_files + (bytes == 0));
     return !is_cancelled(arg);
 }
 
@@ -657,6 +658,7 @@ static int checksum_files(struct fill_run *r, bool is_needed, struct dc_err *err
         dc_err_clear(err);
     }
     dc_job_get_status(r->agent->table, r->job, &v);
+    dc_job_set_listed_files(r->agent->table, r->job, 0);
     memcpy(v.progress.content_sum, sum, sizeof sum);
     dc_job_set_progress(r->agent->table, r->job, &v.progress);
     return 0;

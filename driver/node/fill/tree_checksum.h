@@ -18,7 +18,7 @@ struct dc_tree_sum_spec {
     bool reads_attributes;
     /* Skip top-level entries with names that storage systems use, such as .snapshot. */
     bool skips_system_entries;
-    /* Called for each entry and read. Return false to abort with DC_CANCELLED. */
+    /* Called for each read, and with 0 for each entry. Return false to abort with DC_CANCELLED. */
     bool (*should_continue)(void *arg, uint64_t bytes_read);
     void *arg;
 };

@@ -188,6 +188,19 @@ void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
     dc_monitor_unlock(&t->monitor);
 }
 
+void dc_job_set_listed_files(struct dc_table *t, struct dc_job *job, uint64_t files)
+{
+    dc_monitor_lock(&t->monitor);
+    if (files != job->status.listed_files) {
+        /* No queued job waits for a download. */
+        if (job->kind == DC_JOB_FILL || job->lane == DC_LANE_PUSHES)
+            t->lanes[job->lane].progress_ns = dc_clock_ns();
+        job->status.listed_files = files;
+        dc_job_changed(t, job, false);
+    }
+    dc_monitor_unlock(&t->monitor);
+}
+
 void dc_job_set_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase)
 {
     dc_monitor_lock(&t->monitor);

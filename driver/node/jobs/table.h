@@ -100,6 +100,7 @@ struct dc_job_status {
         struct dc_export_progress export; /* Used if the job is a DC_JOB_EXPORT. */
     };
     struct dc_err err; /* The cause in phase FAILED, or the latest detach error in RELEASING. */
+    uint64_t listed_files;    /* By an export, or by the scan that a fill is waiting for. */
     uint64_t elapsed_ms;      /* Time since StartFill. */
     bool waiting;             /* Queued for a run slot. */
     bool awaits_confirmation; /* A push has read its volume, and may not publish it yet. */
@@ -269,6 +270,7 @@ void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
                          const struct dc_fill_progress *progress);
 void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
                             const struct dc_export_progress *progress);
+void dc_job_set_listed_files(struct dc_table *t, struct dc_job *job, uint64_t files);
 void dc_job_set_phase(struct dc_table *t, struct dc_job *job,
                       Decant__V1alpha1__FillPhase phase);
 /* Stores a copy of the exported volume's metadata. Fails with DC_NO_MEMORY. */

@@ -35,6 +35,7 @@ struct dc_reader_content {
     struct dc_live_stream *live; /* If it is set, the remaining fields are unused. */
     struct dc_threads opener;
     atomic_bool is_cancelled;
+    _Atomic uint64_t listed_files;
 
     struct dc_monitor monitor;
     /* Protected by `monitor`. Until it is set, only the opener may access the next two. */
@@ -56,10 +57,16 @@ static bool is_cancelled(void *arg, struct dc_err *err)
     return ((struct dc_reader_content *)arg)->is_cancelled;
 }
 
+static void record_listed_files(void *arg, uint64_t files)
+{
+    ((struct dc_reader_content *)arg)->listed_files = files;
+}
+
 static void open_disk(void *arg, unsigned index)
 {
     struct dc_reader_content *c = arg;
-    const struct dc_export_cancel_hook watch = {is_cancelled, c};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = is_cancelled, .on_listed = record_listed_files, .arg = c};
 
     (void)index;
     (void)(c->prefers_image ? dc_export_disk_open_image : dc_export_disk_open)(
@@ -266,7 +273,7 @@ static int read_records(struct dc_reader_content *c, const request *req, respons
         return -1;
     }
     uint64_t until_ns = dc_clock_ns() + CALL_NS;
-    const struct dc_export_cancel_hook watch = {is_past, &until_ns};
+    const struct dc_export_cancel_hook watch = {.stopped = is_past, .arg = &until_ns};
     if (dc_table_recorder_write_records(&c->recorder, req->offset, req->content->length, &watch,
                                         &records, &is_partial, err) != 0) {
         dc_table_recorder_done(&c->recorder);
@@ -314,6 +321,7 @@ static int describe_live_volume(struct dc_live_stream *live, response *reply,
         add_content(reply, "", err) != 0)
         return -1;
     reply->ready = estimate.entries > 0;
+    reply->listed_files = dc_live_stream_count_listed_files(live);
     reply->total = estimate.bytes;
     reply->content->tree = true;
     reply->content->live_entries = estimate.entries;
@@ -345,7 +353,10 @@ static int serve_content(struct dc_reader_content *c, const request *req, respon
 {
     if (c->live)
         return serve_live_volume(c->live, req, reply, err);
-    if (!await_opener(c))
+    const bool is_open = await_opener(c);
+
+    reply->listed_files = c->listed_files;
+    if (!is_open)
         return 0;
     if (c->failure.kind != DC_OK) {
         *err = c->failure;

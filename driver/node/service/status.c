@@ -117,6 +117,7 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->size = now->size;
     ret->needed_bytes = now->needed_bytes;
     ret->needed_inodes = now->needed_inodes;
+    ret->listed_files = p->now.listed_files;
     ret->read_bytes = now->read;
     ret->stored_bytes = now->stored;
     ret->resumed_bytes = now->resumed;
@@ -187,6 +188,7 @@ static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatu
     ret->pulled_bytes = now->pulled;
     ret->durable_bytes = now->durable;
     ret->verified_bytes = now->verified;
+    ret->listed_files = p->now.listed_files;
     ret->total_files = now->files;
     ret->written_files = now->files_done;
     ret->unverified_files = now->files_unverified;

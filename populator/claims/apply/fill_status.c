@@ -137,6 +137,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->served_bytes = status->total_bytes;
     f->pulled_bytes = status->pulled_bytes;
     f->verified_bytes = status->verified_bytes;
+    f->listed_files = status->listed_files;
     store_upload_state(f, status->upload);
     dc_text_set(&f->download_waits, status->download_waits);
     f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */

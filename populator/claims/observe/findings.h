@@ -73,6 +73,7 @@ struct dc_fill_findings {
     /* The size of the download (0 if unknown), and how much of it has arrived. */
     uint64_t served_bytes, pulled_bytes;
     uint64_t verified_bytes; /* Bytes that were read back from the volume. */
+    uint64_t listed_files;   /* By a running scan of the source or its copy. */
     /* These are 0 unless contentType is files. */
     uint64_t total_files, written_files, unverified_files;
     uint64_t rate; /* The recent rate, in durable bytes per second. */

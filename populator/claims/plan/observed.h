@@ -204,7 +204,8 @@ enum dc_volume_use {
 struct dc_obs_fill {
     enum dc_obs_fill_state state;
     uint64_t total_bytes, durable_bytes, unverified_files;
-    const char *digest; /* Set after success. */
+    uint64_t listed_files; /* By a running scan of the source or its copy. */
+    const char *digest;    /* Set after success. */
     /* The error after a failure. After success, `message` lists skipped content. */
     const char *reason, *message;
     /* The CSI driver that denied the agent access to a volume, or "". */

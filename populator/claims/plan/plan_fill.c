@@ -33,6 +33,10 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
     }
     if (o->fill.download_waits)
         report_wait(&o->fill, a);
+    else if (o->fill.listed_files > 0)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling", "%s files: %llu so far",
+                    o->fill.durable_bytes > 0 ? "verifying" : "listing",
+                    (unsigned long long)o->fill.listed_files);
     else if (o->fill.total_bytes > 0 && o->fill.durable_bytes > o->fill.total_bytes &&
              o->claim.block)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",

@@ -19,7 +19,7 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
     static const char *const attempts[] = {"Filling", "Probing", "ReaderStarting",
                                            "WorkerStarting"};
     const uint64_t stored = fill->durable_bytes + fill->verified_bytes + fill->written_files;
-    const uint64_t progress = stored + fill->pulled_bytes;
+    const uint64_t progress = stored + fill->pulled_bytes + fill->listed_files;
 
     if (report->phase == DC_PHASE_Succeeded || waits_for_user(report)) {
         *f = (struct dc_failing){.waits_for_user = waits_for_user(report)};

@@ -117,6 +117,13 @@ void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
     cli_describe_step(state, bar);
 }
 
+void cli_describe_listing(uint64_t files, struct dc_buf *state)
+{
+    char line[COPY_LINE];
+
+    cli_describe_step(state, copy_listing_text(files, line));
+}
+
 static const char *skip_step_marker(const char *state)
 {
     return state + (state[0] == STEP_MARKER);
@@ -137,6 +144,22 @@ static void print_state(struct cli_session *s, const char *state)
         return;
     (void)snprintf(s->state, sizeof s->state, "%s", state);
     s->state_printed_ns = dc_clock_ns();
+}
+
+void cli_print_listing(struct cli_session *s, uint64_t files)
+{
+    dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
+
+    if (s->state_printed_ns == 0)
+        s->state_printed_ns = dc_clock_ns();
+    cli_describe_listing(files, &state);
+    print_state(s, state.data);
+}
+
+void cli_erase_step(const struct cli_session *s)
+{
+    if (s->state[0] == STEP_MARKER)
+        (void)erase_progress();
 }
 
 void cli_note_progress(struct cli_session *s)
@@ -165,8 +188,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
             (void)dc_buf_addf(&state, "retrying: %s", err->msg);
             dc_err_clear(err);
         } else if (progress != CLI_WAITS) {
-            if (s->state[0] == STEP_MARKER)
-                (void)erase_progress();
+            cli_erase_step(s);
             return progress;
         } else {
             answered_ns = now_ns;

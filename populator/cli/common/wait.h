@@ -25,6 +25,12 @@ void cli_describe_step(struct dc_buf *state, const char *step);
 void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
                            struct dc_buf *state);
 
+/* Like cli_describe_step(), for a tree of which this many files have been listed. */
+void cli_describe_listing(uint64_t files, struct dc_buf *state);
+/* Print that step outside of cli_wait(). Call cli_erase_step() after the last time. */
+void cli_print_listing(struct cli_session *s, uint64_t files);
+void cli_erase_step(const struct cli_session *s);
+
 /* Record that the transfer has just made progress, which restarts --patience. */
 void cli_note_progress(struct cli_session *s);
 /* Return when --patience runs out unless there is more progress. */

@@ -4,9 +4,9 @@
  *
  * The command finds or creates a VolumeExport, waits until it is ready, downloads the missing
  * bytes from the gateway, and verifies the checksum. It retries after a lost connection until
- * there has been no progress for --patience seconds, where the agent's scan of the volume
- * counts as progress. A later run resumes the partial file; the checksum detects if the disk
- * has changed in between.
+ * there has been no progress for --patience seconds, where the agent's listing and scan of the
+ * volume count as progress. A later run resumes the partial file; the checksum detects if the
+ * disk has changed in between.
  */
 #include "cli/commands.h"
 

@@ -17,6 +17,7 @@
 #include "cli/options.h"
 #include "cli/transfer/download_renewal.h"
 #include "decant/err.h"
+#include "runtime/progress_tracker.h"
 
 /* --- The format: download_format.c --- */
 
@@ -43,6 +44,7 @@ struct cli_export {
     bool refused; /* The controller has reported that the volume cannot be exported. */
     /* The advice for a PVC that is in use has been printed. */
     bool has_advised;
+    struct dc_progress_tracker listing;
     /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
     uint64_t bytes;    /* The size of all volumes. */

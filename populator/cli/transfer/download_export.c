@@ -320,10 +320,15 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     }
     const bool is_in_use = dc_json_text_is(ready, "reason", "SourceInUse");
+    const uint64_t listed = (uint64_t)dc_json_int(export, "status.listedFiles");
 
+    if (dc_track_progress(&e->listing, listed))
+        cli_note_progress(e->session);
     if (is_in_use)
         advise_on_used_claim(e, dc_json_text_or_empty(ready, "message"));
-    if (!ready || is_in_use || dc_json_text_is(ready, "reason", "Starting"))
+    if (listed > 0 && dc_json_text_is(ready, "reason", "Starting"))
+        cli_describe_listing(listed, state);
+    else if (!ready || is_in_use || dc_json_text_is(ready, "reason", "Starting"))
         cli_describe_step(state, ready ? dc_json_text_or_empty(ready, "message")
                                        : "waiting for the controller");
     else

@@ -102,14 +102,22 @@ static void set_unique_fingerprint(struct cli_upload_file *i)
                    dc_clock_wall_ms(), dc_clock_ns());
 }
 
+static void print_listed_files(void *session, uint64_t files)
+{
+    cli_print_listing(session, files);
+}
+
 int cli_upload_open_directory(struct cli_session *s, const char *path,
                               struct cli_upload_file *ret, struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {is_interrupted, s};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = is_interrupted, .on_listed = print_listed_files, .arg = s};
     char skipped[DC_LEFT_OUT_SIZE];
 
     *ret = (struct cli_upload_file){.path = path, .fd = -1};
-    if (dc_tar_file_open(path, NULL, &watch, &ret->directory, err) != 0)
+    const int rc = dc_tar_file_open(path, NULL, &watch, &ret->directory, err);
+    cli_erase_step(s);
+    if (rc != 0)
         return dc_wrap(err, "%s", path);
     ret->size = dc_tar_file_size(ret->directory);
     set_unique_fingerprint(ret);

@@ -126,7 +126,7 @@ static bool is_never_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_cancel_hook watch = {is_never_stopped, NULL};
+static const struct dc_export_cancel_hook watch = {.stopped = is_never_stopped};
 
 static void write_file(const char *name, const void *bytes, size_t len)
 {

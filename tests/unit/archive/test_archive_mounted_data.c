@@ -76,7 +76,7 @@ static bool is_never_stopped(void *arg, struct dc_err *err)
 
 TEST(bind_mount_of_the_same_file_system_is_stored)
 {
-    const struct dc_export_cancel_hook watch = {is_never_stopped, NULL};
+    const struct dc_export_cancel_hook watch = {.stopped = is_never_stopped};
     char dir[FIXTURE_DIR], found[PATH_MAX], bytes[16384];
     struct dc_tar_file *t = NULL;
     struct dc_err err = {0};

@@ -147,7 +147,7 @@ static bool never(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_cancel_hook watch = {never, NULL};
+static const struct dc_export_cancel_hook watch = {.stopped = never};
 
 /* Reads the archive backwards, so that each part is generated independently. */
 static char *read_tar_file(const char *dir, size_t *ret_len)

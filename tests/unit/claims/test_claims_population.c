@@ -107,6 +107,17 @@ TEST(the_progress_time_advances_only_with_new_data)
     }
 }
 
+TEST(listing_files_advances_the_progress_time)
+{
+    static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
+    struct dc_failing f = {0};
+
+    dc_failing_update(&f, &running, &(struct dc_fill_findings){.listed_files = 1}, 1);
+    dc_failing_update(&f, &running, &(struct dc_fill_findings){.listed_files = 2}, 2);
+    dc_failing_update(&f, &running, &(struct dc_fill_findings){.listed_files = 2}, 3);
+    assert_int_equal(f.progress_ms, 2);
+}
+
 TEST(progress_stays_below_100_percent_until_the_data_is_verified)
 {
     const struct dc_fill_findings fill = {.total_bytes = 10, .durable_bytes = 12};

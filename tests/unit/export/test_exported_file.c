@@ -38,7 +38,7 @@ static bool never(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_cancel_hook watch = {never, NULL};
+static const struct dc_export_cancel_hook watch = {.stopped = never};
 
 /* --- Disks --- */
 
@@ -336,7 +336,7 @@ TEST(digest_can_be_cancelled_and_changes_are_detected)
     struct dc_err err = {0};
     char digest[DC_DIGEST_TEXT];
     int calls = 0;
-    const struct dc_export_cancel_hook one = {after_one, &calls};
+    const struct dc_export_cancel_hook one = {.stopped = after_one, .arg = &calls};
 
     make_disk(&shapes[4], path_of("disk.img"));
     assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);

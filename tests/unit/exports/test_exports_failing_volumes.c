@@ -25,6 +25,7 @@
 static void build_volume(const json_t *facts, struct dc_ex_memory *m, struct dc_ex_volume *v)
 {
     *m = (struct dc_ex_memory){.attaching_s = NUMBER("attaching"),
+                               .listed_files = (uint64_t)NUMBER("listed"),
                                .transfer.read_bytes = (uint64_t)NUMBER("read")};
     if (TEXT("was")[0])
         m->trouble = (struct dc_ex_trouble){
@@ -39,7 +40,7 @@ static void build_volume(const json_t *facts, struct dc_ex_memory *m, struct dc_
             .reason = "Earlier",
             .text = "earlier",
             .read_bytes = 10,
-            .furthest_bytes = 20};
+            .furthest = 20};
     *v = (struct dc_ex_volume){
         .memory = m,
         .live_uid = dc_json_str(facts, "live"),
@@ -90,7 +91,7 @@ static void decide(struct scene *s)
     scene_add(s, a->plan.deferral == DC_EX_KEEPS_FAILING, "deferred");
     scene_add(s, a->plan.wake_s != DC_EX_NEVER, "wake=%lld", (long long)a->plan.wake_s);
     scene_add(s, dc_json_at(s->objects, "a.read"), "read=%d/%d", (int)t->read_bytes,
-              (int)t->furthest_bytes);
+              (int)t->furthest);
 }
 
 static const struct scene_case only_a_lasting_failure_of_the_volume_makes_a_backup_partial[] = {
@@ -135,6 +136,9 @@ static const struct scene_case only_a_lasting_failure_of_the_volume_makes_a_back
     {"it fails at the same place", "c.running=true a.read=20", "deferred read=20/20"},
     {"it fails earlier", "c.running=true a.read=15", "deferred read=15/20"},
     {"it got further", "a.read=21", "wake=20900 read=21/21"},
+    {"it has listed more files than ever", "a.listed=21 a.read=0", "wake=20900 read=0/21"},
+    {"it fails at the same file", "c.running=true a.listed=20 a.read=0", "deferred read=0/20"},
+    {"it got further after listing", "a.listed=15 a.read=6", "wake=20900 read=6/21"},
     {"data flows to the bucket again", OUTAGE "outage=true a.read=11", "wake=20900 read=11/20"},
     {"the outage goes on", OUTAGE "outage=true a.read=10", "read=10/20"},
     {"the time of an outage does not count for the volume", OUTAGE "a.since=19100",

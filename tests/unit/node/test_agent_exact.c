@@ -42,6 +42,7 @@ static struct dc_tree_summary summarise(void)
     assert_int_equal(dc_tree_scan_start(".", true, &scan, &err), 0);
     assert_true(dc_tree_scan_wait(scan, 60000));
     assert_int_equal(dc_tree_scan_get_result(scan, &summary, &err), 0);
+    assert_int_equal(dc_tree_scan_count_listed_files(scan), summary.entries);
     return summary;
 }
 

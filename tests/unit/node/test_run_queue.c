@@ -628,6 +628,10 @@ TEST(a_queued_push_knows_whether_the_queue_moves)
         assert_true(has_queue_moved(t, second));
     }
     age_queue(t, second);
+    dc_job_set_listed_files(t, first, 1);
+    assert_true(has_queue_moved(t, second));
+    age_queue(t, second);
+    dc_job_set_listed_files(t, first, 1);
     dc_job_export_progress(t, first, &steps[2]);
     dc_job_set_progress(t, fill, &(struct dc_fill_progress){.durable = 1});
     assert_false(has_queue_moved(t, second));

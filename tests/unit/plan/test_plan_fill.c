@@ -298,6 +298,10 @@ static void refuse_probe(struct dc_observed *o)
     X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)       \
     X(zeroing, running, REST, Filling, "Filling", o->fill.total_bytes = 1;                     \
       o->fill.durable_bytes = 2)                                                               \
+    X(listing, running, REST, Filling, "Filling", o->fill.listed_files = 1;                    \
+      o->fill.durable_bytes = 0)                                                               \
+    X(comparing, running, REST, Filling, "Filling", o->fill.listed_files = 7;                  \
+      o->fill.durable_bytes = 1)                                                               \
     X(image_durable, running, REST, Filling, "Filling",                                        \
       o->fill.total_bytes = o->fill.durable_bytes = 1)                                         \
     X(file_padded, running, REST, Filling, "Filling", o->fill.total_bytes = 1;                 \

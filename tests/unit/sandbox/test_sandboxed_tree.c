@@ -146,7 +146,7 @@ static bool is_never_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_cancel_hook watch = {is_never_stopped, NULL};
+static const struct dc_export_cancel_hook watch = {.stopped = is_never_stopped};
 
 static struct dc_export_disk open_volume(const struct dc_tree_opener *opener)
 {
@@ -194,6 +194,36 @@ static void assert_same_file(struct dc_tree_reader *own, struct dc_tree_reader *
     assert_true(f.size == g.size && f.len == g.len && f.is_page == g.is_page);
     assert_string_equal(f.version, g.version);
     assert_memory_equal(a, b, sizeof a);
+}
+
+struct listing_reports {
+    uint64_t first, last;
+};
+
+static void record_listed_files(void *arg, uint64_t files)
+{
+    struct listing_reports *r = arg;
+
+    assert_true(files >= r->last);
+    r->first = r->first ? r->first : files;
+    r->last = files;
+}
+
+TEST_WITH(a_listing_reports_its_progress, set_up, tear_down)
+{
+    const struct dc_tree_opener *const openers[] = {NULL, &confined};
+
+    for (size_t i = 0; i < DC_LEN(openers); i++) {
+        struct listing_reports reports = {0};
+        const struct dc_export_cancel_hook counting = {
+            .stopped = is_never_stopped, .on_listed = record_listed_files, .arg = &reports};
+        struct dc_export_disk d;
+
+        assert_int_equal(dc_export_disk_open(volume, openers[i], &counting, &d, &(struct dc_err){0}), 0);
+        assert_int_equal(reports.first, 1);
+        assert_int_equal(reports.last, 7);
+        dc_export_disk_close(&d);
+    }
 }
 
 /*

@@ -478,9 +478,12 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
             return;
     dc_buf_free(state);
     const uint64_t stored = (uint64_t)dc_json_int(upload, "status.push.storedBytes");
+    const uint64_t listed = (uint64_t)dc_json_int(upload, "status.push.listedFiles");
 
     if (stored >= DC_MIB)
         cli_describe_transfer(r->session, stored, estimate_stored_size(upload), state);
+    else if (listed > 0 && dc_json_text_is(upload, "status.push.progress", "0%"))
+        cli_describe_listing(listed, state);
     else
         cli_describe_step(state, is_taken ? "storing the backup"
                                  : step[0]

@@ -152,6 +152,7 @@ static void record_child_progress(struct scheduled_export_state *s, const json_t
                                   int64_t now_s)
 {
     const int64_t progress =
+        dc_json_int(child, "status.push.listedFiles") +
         dc_json_int(child, "status.push.storedBytes") +
         dc_json_int(child, "status.push.verifiedBytes") +
         strtol(dc_json_text_or_empty(child, "status.push.progress"), NULL, 10);

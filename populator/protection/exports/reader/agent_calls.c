@@ -195,8 +195,11 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
     }
     *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
     if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
-        m->served != DC_EX_STARTING || m->generation != memories->generation)
+        m->served != DC_EX_STARTING || m->generation != memories->generation ||
+        ret->listed_files != m->listed_files)
         m->attaching_s = dc_ex_now(v);
+    m->listed_files = ret->listed_files;
+    m->is_listing = ret->listed_files > 0 && ret->size == 0 && !ret->error;
     record_end_of_reading(v, ret, memories->generation, m);
     m->generation = memories->generation;
     m->served = DC_EX_STARTING;

@@ -28,10 +28,17 @@ static void explain_attach(struct dc_ex_volume *volume)
     if (since_s == 0 || volume->observed.now_s - since_s < SLOW_ATTACH_S)
         return;
     volume->delay = DC_EX_SLOW_ATTACH;
-    dc_ex_plan_report(plan, plan->phase, plan->reason,
-                      "the volume of PVC %s is still not attached to node %s after %d minutes; "
-                      "check the CSI driver's node plugin on that node",
-                      volume->observed.claim, plan->node, SLOW_ATTACH_S / 60);
+    if (volume->memory->is_listing)
+        dc_ex_plan_report(plan, plan->phase, plan->reason,
+                          "listing the files of PVC %s on node %s has made no progress for %d "
+                          "minutes; check its storage",
+                          volume->observed.claim, plan->node, SLOW_ATTACH_S / 60);
+    else
+        dc_ex_plan_report(
+            plan, plan->phase, plan->reason,
+            "the volume of PVC %s is still not attached to node %s after %d minutes; "
+            "check the CSI driver's node plugin on that node",
+            volume->observed.claim, plan->node, SLOW_ATTACH_S / 60);
 }
 
 /* Reports what the agent says that an unfinished push is waiting for. */
@@ -76,6 +83,11 @@ void dc_ex_explain_delays(struct dc_ex_export *x)
         const bool starts = strcmp(plan->reason, "Starting") == 0;
         const bool has_outage = dc_strings_contain(outages, DC_LEN(outages), o->failure);
 
+        if (volume->memory->is_listing &&
+            ((starts && o->served == DC_EX_STARTING) ||
+             (strcmp(plan->reason, "Pushing") == 0 && o->served == DC_EX_READABLE)))
+            dc_ex_plan_report(plan, plan->phase, plan->reason,
+                              "the files of PVC %s are being listed", o->claim);
         if (plan->phase == DC_EX_RUNNING)
             explain_wait(volume);
         if (has_outage && (starts || strcmp(plan->reason, "Pushing") == 0 ||

@@ -55,7 +55,8 @@ struct dc_ex_trouble {
     bool is_paused; /* The overdue volume has to do without a temporary PVC. */
     char reason[64], text[DC_EX_TEXT_SIZE];
     /* How far the current attempt, and the best one, have read the volume. */
-    uint64_t read_bytes, furthest_bytes;
+    uint64_t read_bytes;
+    uint64_t furthest; /* The most listed files plus read bytes of any attempt. */
 };
 
 /* One volume's state that is not stored in the API server. */
@@ -85,8 +86,10 @@ struct dc_ex_memory {
     char failed_node[DC_LABEL_SIZE]; /* The next attempt avoids this node. */
     char node[DC_LABEL_SIZE];        /* The node of the last attempt. */
     bool has_stored; /* An attempt has sent data, which only the same node can resume. */
-    /* Since when the agent has been attaching the volume, or 0. */
+    /* Since when the agent has been attaching the volume, without listing more files, or 0. */
     int64_t attaching_s;
+    uint64_t listed_files; /* By the current attempt. */
+    bool is_listing;
 
     uint64_t size;                    /* Valid once the volume is readable. */
     bool tree;                        /* The volume contains files rather than a disk image. */

@@ -182,14 +182,25 @@ static json_t *make_links(const struct dc_ex_export *x, const struct dc_ex_servi
                      internal ? NULL : make_link(x, s->url, "external", s->ca));
 }
 
+/* Returns NULL if no file has been listed. */
+static json_t *count_listed_files(const struct dc_ex_export *x)
+{
+    uint64_t files = 0;
+
+    for (unsigned i = 0; i < x->n; i++)
+        files += x->volumes[i].memory->listed_files;
+    return files > 0 ? json_integer((json_int_t)files) : NULL;
+}
+
 void dc_ex_report_serve(const struct dc_ex_export *x, const struct dc_ex_serving *s,
                         struct dc_outcome *out)
 {
     const bool ready = dc_ex_get_representative_volume(x)->plan.phase == DC_EX_READY;
 
     dc_ex_report(x, s->expires_s,
-                 json_pack("{ss so*}", "tokenSecretRef", s->secret, "links",
-                           ready ? make_links(x, s) : NULL),
+                 json_pack("{ss so* so*}", "tokenSecretRef", s->secret, "links",
+                           ready ? make_links(x, s) : NULL, "listedFiles",
+                           ready ? NULL : count_listed_files(x)),
                  out);
 }
 

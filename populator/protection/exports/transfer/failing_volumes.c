@@ -58,10 +58,15 @@ static enum dc_ex_culprit find_culprit(const struct dc_ex_volume *volume,
                : DC_EX_BAD_VOLUME;
 }
 
+static uint64_t get_position(const struct dc_ex_memory *m)
+{
+    return m->listed_files + m->transfer.read_bytes;
+}
+
 /* Reading again up to the same bad block is no progress. */
 static bool has_progressed(const struct dc_ex_volume *volume)
 {
-    return volume->memory->transfer.read_bytes > volume->memory->trouble.furthest_bytes ||
+    return get_position(volume->memory) > volume->memory->trouble.furthest ||
            volume->plan.deferral == DC_EX_AWAITS_QUOTA ||
            (volume->observed.exists && strcmp(volume->plan.reason, "Copying") == 0);
 }
@@ -90,7 +95,7 @@ static int64_t get_failure_timeout(const struct dc_ex_volume *volume, bool block
 
 static void forget_trouble(struct dc_ex_trouble *t)
 {
-    *t = (struct dc_ex_trouble){.furthest_bytes = t->furthest_bytes};
+    *t = (struct dc_ex_trouble){.furthest = t->furthest};
 }
 
 /*
@@ -113,7 +118,7 @@ static void update_timers(const struct dc_ex_volume *volume, enum dc_ex_culprit 
     if (t->since_s[culprit] == 0)
         t->since_s[culprit] = now_s;
     t->read_bytes = read_bytes;
-    t->furthest_bytes = DC_MAX(t->furthest_bytes, read_bytes);
+    t->furthest = DC_MAX(t->furthest, get_position(volume->memory));
 }
 
 static void track_trouble(struct dc_ex_volume *volume, const struct dc_ex_pushing *p,

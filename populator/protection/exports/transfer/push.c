@@ -65,12 +65,14 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
     /* Keep a finished entry, which a restarted controller could not rebuild. */
     if (dc_json_str(before, "completionTime"))
         return json_deep_copy(before);
-    if (stored_s == 0 && m->size == 0)
+    if (stored_s == 0 && m->size == 0 && m->listed_files == 0)
         return before ? json_deep_copy(before) : NULL;
     if (stored_s == 0)
-        (void)snprintf(percent, sizeof percent, "%u%%",
-                       (unsigned)DC_MIN(m->transfer.read_bytes * 100 / m->size, 99ull));
-    return json_pack("{ss sI sI so* ss* ss* so*}", "progress", percent, "storedBytes",
+        (void)snprintf(
+            percent, sizeof percent, "%u%%",
+            (unsigned)DC_MIN(m->transfer.read_bytes * 100 / DC_MAX(m->size, 1u), 99ull));
+    return json_pack("{ss so* sI sI so* ss* ss* so*}", "progress", percent, "listedFiles",
+                     positive_integer_or_null((json_int_t)m->listed_files), "storedBytes",
                      (json_int_t)m->transfer.stored_bytes, "resumedBytes",
                      (json_int_t)m->transfer.resumed_bytes, "verifiedBytes",
                      positive_integer_or_null(verified), "digest",
@@ -175,7 +177,8 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
-    return json_pack("{ss sI sI so* sO so* sO* so* sO* so*}", "progress", percent,
+    return json_pack("{ss so* sI sI so* sO so* sO* so* sO* so*}", "progress", percent,
+                     "listedFiles", positive_integer_or_null(sum_field(volumes, "listedFiles")),
                      "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
                      sum_field(volumes, "resumedBytes"), "verifiedBytes",
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
