@@ -348,6 +348,7 @@ void copy_display_update(struct copy_display *d, const struct dc_fill_progress *
 void copy_display_show_listing(struct copy_display *d, uint64_t files)
 {
     d->listed_files = files;
+    d->last.state = DC_FILL_OPENING;
     if (d->mode != COPY_PROGRESS_NONE &&
         dc_clock_ns() - d->drawn_ns >= get_redraw_interval_ms(d) * DC_NS_PER_MS)
         display_tick(&d->tick);
