@@ -27,7 +27,7 @@ static bool drop_bytes(void *arg, const void *data, size_t len)
 static int read_all(struct dc_tree_reader *r, bool packs, struct dc_err *err)
 {
     static char piece[DC_MIB];
-    const struct dc_export_cancel_hook watch = {is_stopped, NULL};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped};
     char left_out[DC_LEFT_OUT_SIZE];
     uint64_t size;
 
