@@ -89,6 +89,7 @@ const struct dc_csi_served_node *dc_csi_match_node(const struct dc_csi_driver *d
 extern const struct dc_rpc_method dc_csi_identity_methods[];
 extern const struct dc_rpc_method dc_csi_controller_methods[];
 extern const struct dc_rpc_method dc_csi_group_methods[];
+extern const struct dc_rpc_method dc_csi_snapshot_metadata_methods[];
 extern const struct dc_rpc_method dc_csi_node_methods[];
 
 /*

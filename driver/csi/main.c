@@ -96,6 +96,7 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
         {&csi__v1__identity__descriptor, dc_csi_identity_methods, d},
         {&csi__v1__controller__descriptor, dc_csi_controller_methods, d},
         {&csi__v1__group_controller__descriptor, dc_csi_group_methods, d},
+        {&csi__v1__snapshot_metadata__descriptor, dc_csi_snapshot_metadata_methods, d},
         {&csi__v1__node__descriptor, dc_csi_node_methods, &d->nodes[0]},
     };
     const struct dc_rpc_service registration[] = {dc_csi_registration_service(d)};

@@ -19,6 +19,30 @@
 const char *const dc_delay_names[DC_DELAYS] = {"attachMs", "detachMs", "deviceMs", "snapshotMs",
                                                "restoreMs"};
 
+static const char *const changed_blocks_names[] = {
+    [DC_CHANGES_EXACT] = "exact",
+    [DC_CHANGES_DISABLED] = "disabled",
+    [DC_CHANGES_OMITS_FIRST] = "omits-first",
+    [DC_CHANGES_OMITS_DISCARDS] = "omits-discards",
+    [DC_CHANGES_ENDS_EARLY] = "ends-early",
+    [DC_CHANGES_FAILS] = "fails",
+};
+
+const char *dc_changed_blocks_name(enum dc_changed_blocks value)
+{
+    return changed_blocks_names[value];
+}
+
+bool dc_changed_blocks_parse(const char *name, enum dc_changed_blocks *ret)
+{
+    for (size_t i = 0; i < DC_LEN(changed_blocks_names); i++)
+        if (strcmp(name, changed_blocks_names[i]) == 0) {
+            *ret = (enum dc_changed_blocks)i;
+            return true;
+        }
+    return false;
+}
+
 static int refuse_value(const struct dc_msg_entry *e, const char *expected, struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0, "parameter %s is '%.100s', expected %s", e->key,
@@ -88,7 +112,7 @@ static int parse_behaviour(const struct dc_msg_entry *e, struct dc_parameters *p
         err, DC_BAD_INPUT, 0,
         "parameter '%.100s' is not known: expected sizeStep, pool, restoreSize, "
         "restores, readOnlyRestores, snapshots, snapshotSize, snapshotLimit, "
-        "snapshotLifetime, oldData, directory, "
+        "snapshotLifetime, oldData, directory, changedBlocks, "
         "readOnlyMount, accessModes, attachMs, detachMs, deviceMs, snapshotMs or restoreMs",
         e->key);
 }
@@ -119,6 +143,12 @@ static int parse_entry(const struct dc_msg_entry *e, struct dc_parameters *p,
             return 0;
         return refuse_value(e, "a number from 1 to 1000", err);
     }
+    if (strcmp(e->key, "changedBlocks") == 0) {
+        if (dc_changed_blocks_parse(e->value, &p->changed_blocks))
+            return 0;
+        return refuse_value(
+            e, "exact, disabled, omits-first, omits-discards, ends-early or fails", err);
+    }
     return parse_behaviour(e, p, err);
 }
 
@@ -147,6 +177,9 @@ struct dc_parameter_list dc_parameters_list_harmful(const struct dc_parameters *
         {"directory", p->directory[0] != '\0'},
         {"snapshotLifetime", p->owns_snapshots},
         {"restoreMs", p->delay_ms[DC_DELAY_RESTORE] > 0},
+        {"changedBlocks", p->changed_blocks == DC_CHANGES_OMITS_FIRST ||
+                              p->changed_blocks == DC_CHANGES_OMITS_DISCARDS ||
+                              p->changed_blocks == DC_CHANGES_ENDS_EARLY},
     };
     struct dc_parameter_list list = {0};
 

@@ -41,6 +41,20 @@ enum dc_restores {
     DC_RESTORES_REFUSED,
 };
 
+/* The values of the parameter "changedBlocks", which affects only GetMetadataDelta. */
+enum dc_changed_blocks {
+    DC_CHANGES_EXACT,
+    DC_CHANGES_DISABLED,       /* The call fails with FAILED_PRECONDITION. */
+    DC_CHANGES_OMITS_FIRST,    /* The first changed range is missing. */
+    DC_CHANGES_OMITS_DISCARDS, /* Ranges that have become holes are missing. */
+    DC_CHANGES_ENDS_EARLY,     /* The stream ends successfully after the first range. */
+    DC_CHANGES_FAILS,          /* The stream ends with INTERNAL after the first range. */
+};
+
+const char *dc_changed_blocks_name(enum dc_changed_blocks value);
+/* Returns false for an unknown name. */
+bool dc_changed_blocks_parse(const char *name, enum dc_changed_blocks *ret);
+
 /* A zeroed struct has the default behaviour. */
 struct dc_parameters {
     /*
@@ -103,6 +117,7 @@ struct dc_parameters {
     bool single_node;
     /* snapshotLifetime=volume: delete snapshots with their volume, like Longhorn. */
     bool owns_snapshots;
+    enum dc_changed_blocks changed_blocks;
 };
 
 /*

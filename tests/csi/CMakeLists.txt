@@ -10,6 +10,7 @@ endfunction()
 
 driver_test(driver_attach)
 driver_test(driver_attached)
+driver_test(driver_changed_blocks snap_calls.c ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 driver_test(driver_grow)
 driver_test(driver_health)
 driver_test(driver_network_disk snap_calls.c ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)

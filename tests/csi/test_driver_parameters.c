@@ -22,10 +22,11 @@ static void use_class(struct driver *d, const char *key, const char *value)
 
 TEST(refuse_unknown_parameters)
 {
-    static const struct dc_kv wrong[] = {
-        {"size", "1Gi"},       {"sizeStep", "1G"},     {"sizeStep", "0"},
-        {"restoreSize", "no"}, {"snapshots", "False"}, {"readOnlyMount", ""},
-        {"restores", "tar"},   {"attachMs", "3s"},     {"restoreMs", "600001"}};
+    static const struct dc_kv wrong[] = {{"size", "1Gi"},         {"sizeStep", "1G"},
+                                         {"sizeStep", "0"},       {"restoreSize", "no"},
+                                         {"snapshots", "False"},  {"readOnlyMount", ""},
+                                         {"restores", "tar"},     {"attachMs", "3s"},
+                                         {"restoreMs", "600001"}, {"changedBlocks", "true"}};
     struct driver *d = *state;
     char id[DRIVER_ID];
 

@@ -70,6 +70,7 @@ struct dc_copy_source_info {
     uint64_t size, capacity;
     char fs[8], formatting[8];
     char pool[DC_POOL_SIZE];
+    enum dc_changed_blocks changed_blocks; /* Set only if the source is a volume. */
 };
 
 /* Tells whether the waiting RPC has been cancelled. */

@@ -85,25 +85,31 @@ static int copy_data(int src, int dst, uint64_t off, uint64_t end,
     return 0;
 }
 
+int dc_copy_find_data(int fd, uint64_t off, uint64_t limit, uint64_t *ret_start,
+                      uint64_t *ret_end, struct dc_err *err)
+{
+    const off_t data = lseek(fd, (off_t)off, SEEK_DATA);
+
+    if (data < 0 && errno == ENXIO) { /* The rest of the file is a hole. */
+        *ret_start = *ret_end = limit;
+        return 0;
+    }
+    const off_t hole = data < 0 ? -1 : lseek(fd, data, SEEK_HOLE);
+
+    if (hole < 0)
+        return dc_fail(err, DC_DEVICE, errno, "look for data in an image");
+    *ret_start = DC_MIN((uint64_t)data, limit);
+    *ret_end = DC_MIN((uint64_t)hole, limit);
+    return 0;
+}
+
 int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *watch,
                    struct dc_err *err)
 {
-    uint64_t off = 0;
-
-    while (off < size) {
-        off_t data = lseek(src, (off_t)off, SEEK_DATA);
-        if (data < 0 && errno == ENXIO)
-            return 0; /* The rest of the file is a hole. */
-        off_t hole = data < 0 ? -1 : lseek(src, data, SEEK_HOLE);
-        if (hole < 0)
-            return dc_fail(err, DC_DEVICE, errno, "look for data in an image");
-        if ((uint64_t)data >= size)
-            return 0;
-        uint64_t end = DC_MIN((uint64_t)hole, size);
-        if (copy_data(src, dst, (uint64_t)data, end, watch, err) != 0)
+    for (uint64_t start = 0, end = 0; end < size;)
+        if (dc_copy_find_data(src, end, size, &start, &end, err) != 0 ||
+            copy_data(src, dst, start, end, watch, err) != 0)
             return -1;
-        off = end;
-    }
     return 0;
 }
 

@@ -89,7 +89,8 @@ static int open_volume(const struct dc_snapshot_copy *t, struct dc_image_copy *p
         dc_freeze_open(t->store, p->item.source, &p->freeze, err) != 0)
         return -1;
     p->source = p->freeze.image;
-    p->source_info = (struct dc_copy_source_info){.size = v.size, .capacity = v.capacity};
+    p->source_info = (struct dc_copy_source_info){
+        .size = v.size, .capacity = v.capacity, .changed_blocks = v.parameters.changed_blocks};
     memcpy(p->source_info.pool, v.parameters.pool, sizeof p->source_info.pool);
     memcpy(p->source_info.fs, v.fs, sizeof v.fs);
     memcpy(p->source_info.formatting, v.formatting, sizeof v.formatting);

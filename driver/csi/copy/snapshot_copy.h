@@ -64,6 +64,13 @@ int dc_freeze_recover(const struct dc_csi_store *store, struct dc_err *err);
  */
 int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err);
 
+/*
+ * Finds the first range with data between `off` and `limit`. If there is none, both results are
+ * `limit`.
+ */
+int dc_copy_find_data(int fd, uint64_t off, uint64_t limit, uint64_t *ret_start,
+                      uint64_t *ret_end, struct dc_err *err);
+
 /* Cancellation callback, polled every few megabytes. */
 struct dc_copy_watch {
     bool (*stop)(void *arg);

@@ -83,8 +83,10 @@ static void describe_members(const struct dc_group *g, struct group_scratch *w)
     for (size_t i = 0; i < g->n; i++) {
         struct dc_snapshot *s = &w->members[i];
 
-        *s = (struct dc_snapshot){
-            .size = w->was[i].size, .capacity = w->was[i].capacity, .taken_ns = g->taken_ns};
+        *s = (struct dc_snapshot){.size = w->was[i].size,
+                                  .capacity = w->was[i].capacity,
+                                  .changed_blocks = w->was[i].changed_blocks,
+                                  .taken_ns = g->taken_ns};
         memcpy(s->id, g->members[i], sizeof s->id);
         memcpy(s->name, g->name, sizeof s->name);
         memcpy(s->volume, g->volumes[i], sizeof s->volume);

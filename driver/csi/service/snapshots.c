@@ -123,6 +123,7 @@ static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
     s->used_bytes = dc_simulate_snapshot_size(d->store, &v);
     s->size = was.size;
     s->capacity = was.capacity;
+    s->changed_blocks = was.changed_blocks;
     memcpy(s->pool, was.pool, sizeof s->pool);
     memcpy(s->fs, was.fs, sizeof s->fs);
     memcpy(s->formatting, was.formatting, sizeof s->formatting);

@@ -87,6 +87,12 @@ static void put_flag(json_t *j, const char *key, bool is_set)
         (void)dc_json_put(j, key, json_true());
 }
 
+static void put_changed_blocks(json_t *j, enum dc_changed_blocks value)
+{
+    if (value != DC_CHANGES_EXACT)
+        (void)put_text(j, "changedBlocks", dc_changed_blocks_name(value));
+}
+
 static bool put_parameters(json_t *j, const struct dc_parameters *p)
 {
     put_number(j, "sizeStep", (int64_t)p->size_step);
@@ -96,6 +102,7 @@ static bool put_parameters(json_t *j, const struct dc_parameters *p)
     put_number(j, "snapshotLimit", (int64_t)p->snapshot_limit);
     put_flag(j, "noSnapshots", p->no_snapshots);
     put_flag(j, "failsReadOnly", p->fails_read_only);
+    put_changed_blocks(j, p->changed_blocks);
     return put_text(j, "pool", p->pool) && put_text(j, "directory", p->directory) &&
            put_text(j, "viewOf", p->view_of) && put_text(j, "parent", p->parent);
 }
@@ -116,6 +123,8 @@ static void read_parameters(const json_t *j, struct dc_parameters *ret)
     ret->snapshot_limit = (uint64_t)DC_MAX(dc_json_int(j, "snapshotLimit"), (int64_t)0);
     ret->no_snapshots = dc_json_bool(j, "noSnapshots");
     ret->fails_read_only = dc_json_bool(j, "failsReadOnly");
+    (void)dc_changed_blocks_parse(dc_json_text_or_empty(j, "changedBlocks"),
+                                  &ret->changed_blocks);
 }
 
 static bool put_network_disk(json_t *j, const struct dc_volume *v)
@@ -212,6 +221,7 @@ char *dc_snapshot_encode(const struct dc_snapshot *s)
         return NULL;
     put_number(j, "readyMs", s->ready_ms);
     put_number(j, "usedBytes", s->used_bytes);
+    put_changed_blocks(j, s->changed_blocks);
     return dc_json_text(j);
 }
 
@@ -234,6 +244,7 @@ int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err 
         return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
     s.used_bytes = dc_json_int(j, "usedBytes");
     s.ready_ms = dc_json_int(j, "readyMs");
+    (void)dc_changed_blocks_parse(dc_json_text_or_empty(j, "changedBlocks"), &s.changed_blocks);
     s.size = (uint64_t)size;
     s.capacity = (uint64_t)capacity;
     (void)snprintf(s.pool, sizeof s.pool, "%s", dc_json_text_or_empty(j, "pool"));

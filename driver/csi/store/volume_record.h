@@ -73,6 +73,7 @@ struct dc_snapshot {
     char pool[DC_POOL_SIZE];        /* Copied from the source volume. */
     int64_t ready_ms;   /* Unix time at which the snapshot becomes ready to use, or 0. */
     int64_t used_bytes; /* The size to report instead of `capacity`, or 0. */
+    enum dc_changed_blocks changed_blocks; /* Copied from the source volume. */
 };
 
 /*

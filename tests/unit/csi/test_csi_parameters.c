@@ -24,6 +24,11 @@ TEST(only_values_that_endanger_data_are_harmful)
         {"restoreMs", "1", true},
         {"restoreMs", "0", false},
         {"directory", "shared", true},
+        {"changedBlocks", "omits-first", true},
+        {"changedBlocks", "omits-discards", true},
+        {"changedBlocks", "ends-early", true},
+        {"changedBlocks", "fails", false},
+        {"changedBlocks", "disabled", false},
         {"sizeStep", "1Gi", false},
     };
 
@@ -45,9 +50,10 @@ TEST(all_harmful_parameters_are_listed)
                                              .old_data = true,
                                              .directory = "shared",
                                              .owns_snapshots = true,
+                                             .changed_blocks = DC_CHANGES_ENDS_EARLY,
                                              .delay_ms[DC_DELAY_RESTORE] = 1};
 
     assert_string_equal(
         dc_parameters_list_harmful(&parameters).names,
-        "restores,readOnlyRestores,oldData,directory,snapshotLifetime,restoreMs");
+        "restores,readOnlyRestores,oldData,directory,snapshotLifetime,restoreMs,changedBlocks");
 }
