@@ -4,7 +4,7 @@
 # there, and our label.
 
 # The reference driver, which may stay when Decant goes.
-readonly DRIVER='(.metadata.name == "decant-csi" or (.kind | IN("StorageClass", "CSIDriver", "VolumeSnapshotClass")))'
+readonly DRIVER='((.metadata.name | IN("decant-csi", "decant-csi-snapshot-metadata")) or (.kind | IN("StorageClass", "CSIDriver", "VolumeSnapshotClass")))'
 readonly DATAVOLUMES=datavolumes.cdi.kubevirt.io
 readonly PART=app.kubernetes.io/part-of=decant
 readonly WORKLOAD='(.kind | IN("Deployment", "DaemonSet"))'
@@ -26,7 +26,7 @@ manifests()
         kubectl kustomize "$DEPLOY/vmexport"
         for file in "$DEPLOY"/monitoring/{named-metrics,podmonitor,rules}.yaml "$DEPLOY"/openshift/constraints.yaml \
             "$DEPLOY"/optional/{drains-wait,egress,front-classes,gateway-ingress,gateway-tlsroute}.yaml \
-            "$DEPLOY"/optional/{host-directories,snapshotclass,volumepopulators}.yaml; do
+            "$DEPLOY"/optional/{host-directories,snapshot-metadata,snapshotclass,volumepopulators}.yaml; do
             echo ---
             cat "$file"
         done

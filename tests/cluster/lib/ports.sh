@@ -19,6 +19,7 @@ port()
         kube-apiserver) echo $((base + 2)) ;;
         decant-gateway) echo $((base + 3)) ;;
         upload-api) echo $((base + 4)) ;; # decant-gateway's second port
+        # cases/lib/snapshot_metadata.sh uses the next two.
         decant-node.*)
             while read -r node; do
                 if [[ $node == "${1#*.}" ]]; then
