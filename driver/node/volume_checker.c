@@ -19,6 +19,7 @@
 
 #include "base/system/file_system.h"
 #include "base/system/files.h"
+#include "base/volume/test_changes.h"
 #include "base/volume/test_pattern.h"
 #include "decant/cleanup.h"
 
@@ -48,7 +49,11 @@ static const uint8_t acl[] = {
 struct volume_test {
     int fd; /* The block device, the disk image or the volume's root directory. */
     uint64_t seed;
-    char lacking[128]; /* Comma-separated kinds of metadata that were not preserved. */
+    /*
+     * The message of a task that succeeds: the comma-separated kinds of metadata that were not
+     * preserved, or the size of a changed device in bytes.
+     */
+    char result[128];
     struct dc_err err;
 };
 
@@ -72,6 +77,31 @@ static int write_disk(struct volume_test *w)
     return dc_pattern_write(w->fd, w->seed, &w->err);
 }
 
+static int measure_device(struct volume_test *w, uint64_t *ret)
+{
+    const off_t bytes = lseek(w->fd, 0, SEEK_END);
+
+    *ret = (uint64_t)bytes;
+    if (bytes < (off_t)DC_TEST_CHANGES_MIN_BYTES)
+        return dc_fail(&w->err, DC_DEVICE, bytes < 0 ? errno : 0, "the device is too small");
+    (void)snprintf(w->result, sizeof w->result, "%llu", (unsigned long long)bytes);
+    return 0;
+}
+
+static int prepare_changes(struct volume_test *w)
+{
+    uint64_t bytes;
+
+    return measure_device(w, &bytes) == 0 ? dc_test_changes_prepare(w->fd, bytes, &w->err) : -1;
+}
+
+static int apply_changes(struct volume_test *w)
+{
+    uint64_t bytes;
+
+    return measure_device(w, &bytes) == 0 ? dc_test_changes_apply(w->fd, bytes, &w->err) : -1;
+}
+
 static int refuse_name(void *arg, const char *name, struct dc_err *err)
 {
     (void)arg;
@@ -87,10 +117,10 @@ static int check_empty(struct volume_test *w)
 
 static void expect_kept(struct volume_test *w, bool is_kept, const char *what)
 {
-    const size_t used = strlen(w->lacking);
+    const size_t used = strlen(w->result);
 
     if (!is_kept)
-        (void)snprintf(w->lacking + used, sizeof w->lacking - used, "%s%s", used ? ", " : "",
+        (void)snprintf(w->result + used, sizeof w->result - used, "%s%s", used ? ", " : "",
                        what);
 }
 
@@ -176,10 +206,11 @@ static int run_task(struct volume_test *w, const char *name, const char *path)
         int (*run)(struct volume_test *w);
         int access;
     } tasks[] = {
-        {"check-disk", check_disk, O_RDONLY},   {"check-zeros", check_zeros, O_RDONLY},
-        {"write-disk", write_disk, O_WRONLY},   {"check-empty", check_empty, O_RDONLY},
-        {"check-tree", check_tree, O_RDONLY},   {"write-tree", write_tree, O_RDONLY},
-        {"remove-tree", remove_tree, O_RDONLY}, {"check-start", check_start, O_RDONLY},
+        {"check-disk", check_disk, O_RDONLY},         {"check-zeros", check_zeros, O_RDONLY},
+        {"write-disk", write_disk, O_WRONLY},         {"check-empty", check_empty, O_RDONLY},
+        {"check-tree", check_tree, O_RDONLY},         {"write-tree", write_tree, O_RDONLY},
+        {"remove-tree", remove_tree, O_RDONLY},       {"check-start", check_start, O_RDONLY},
+        {"prepare-changes", prepare_changes, O_RDWR}, {"apply-changes", apply_changes, O_RDWR},
     };
 
     for (size_t i = 0; i < DC_LEN(tasks); i++) {
@@ -212,7 +243,7 @@ int main(int argc, char **argv)
     dc_autoclose int log = open(MESSAGE_PATH, O_WRONLY | O_CLOEXEC);
 
     if (dprintf(log >= 0 ? log : STDOUT_FILENO, "%s",
-                w.err.kind == DC_OK ? w.lacking : w.err.msg) < 0)
+                w.err.kind == DC_OK ? w.result : w.err.msg) < 0)
         return 2;
     if (w.err.kind == DC_OK)
         return 0;
