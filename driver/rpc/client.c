@@ -27,7 +27,8 @@ static int channel_new(const struct dc_rpc_client *client, struct dc_rpc_channel
 {
     dc_autofree struct dc_rpc_channel *ch = calloc(1, sizeof *ch);
     grpc_arg list[DC_RPC_COMMON_ARGS + 5];
-    size_t n = dc_rpc_common_args(list, dc_rpc_tls_on(&client->tls));
+    /* Other people's servers, which have no mutual TLS, hang up on frequent keepalive pings. */
+    size_t n = dc_rpc_common_args(list, dc_rpc_tls_on(&client->tls) && !client->tls.ca_pem);
     grpc_channel_credentials *creds;
 
     if (!ch)
@@ -154,7 +155,8 @@ int dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
         copy_text(tls ? tls->peer_name : NULL, &client->peer_name, err) != 0)
         return -1;
     client->tls = (struct dc_rpc_tls){client->tls_dir, client->peer_name,
-                                      .identity = tls ? tls->identity : NULL};
+                                      .identity = tls ? tls->identity : NULL,
+                                      .ca_pem = tls ? tls->ca_pem : NULL};
     if (channel_new(client, &client->channel, err) != 0)
         return dc_wrap(err, "client of %s", target);
     *ret = dc_steal(client);
@@ -190,9 +192,9 @@ int dc_rpc_client_explain(struct dc_rpc_client *client, const struct dc_rpc_stat
     uint64_t now = dc_clock_ns();
     char why[DC_RPC_DIAGNOSIS_MAX];
 
-    /* If the server sent a reason, the handshake worked. */
-    if (!dc_rpc_tls_on(&client->tls) || status->code != GRPC_STATUS_UNAVAILABLE ||
-        status->reason[0])
+    /* If the server sent a reason, the handshake worked. The diagnosis is for mutual TLS. */
+    if (!dc_rpc_tls_on(&client->tls) || client->tls.ca_pem ||
+        status->code != GRPC_STATUS_UNAVAILABLE || status->reason[0])
         return -1;
     pthread_mutex_lock(&client->diagnosis_lock);
     if (client->diagnosis_ns == 0 || now - client->diagnosis_ns > DIAGNOSIS_INTERVAL_NS) {

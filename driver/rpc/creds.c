@@ -52,6 +52,8 @@ static uint64_t hash_cert_file_stats(const char *dir)
 
 uint64_t dc_rpc_tls_stamp(const struct dc_rpc_tls *tls)
 {
+    if (tls->ca_pem)
+        return 0;
     return tls->identity ? dc_rpc_identity_stamp(tls->identity)
                          : hash_cert_file_stats(tls->dir);
 }
@@ -118,10 +120,11 @@ int dc_rpc_client_creds(const struct dc_rpc_tls *tls, grpc_channel_credentials *
 {
     DC_AUTO(dc_rpc_pems_done) struct dc_rpc_pems p = {0};
 
-    if (dc_rpc_pems_load(tls, &p, err) != 0)
+    if (!tls->ca_pem && dc_rpc_pems_load(tls, &p, err) != 0)
         return -1;
     grpc_ssl_pem_key_cert_pair pair = {p.text[2], p.text[1]};
-    *ret = grpc_ssl_credentials_create_ex(p.text[0], &pair, NULL, NULL);
+    *ret = tls->ca_pem ? grpc_ssl_credentials_create_ex(tls->ca_pem, NULL, NULL, NULL)
+                       : grpc_ssl_credentials_create_ex(p.text[0], &pair, NULL, NULL);
     return *ret ? 0 : dc_fail(err, DC_INTERNAL, 0, "TLS credentials of a client");
 }
 

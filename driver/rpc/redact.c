@@ -14,9 +14,10 @@
 
 bool dc_redact_is_secret(const char *field)
 {
-    static const char *const names[] = {
-        "secrets", "stage_secrets", "publish_secrets", "password",   "headers",
-        "data",    "private_key",   "token",           "http_proxy", "https_proxy"};
+    static const char *const names[] = {"secrets",     "stage_secrets", "publish_secrets",
+                                        "password",    "headers",       "data",
+                                        "private_key", "token",         "http_proxy",
+                                        "https_proxy", "security_token"};
 
     for (size_t i = 0; i < DC_LEN(names); i++)
         if (strcmp(field, names[i]) == 0)

@@ -20,6 +20,11 @@ struct dc_rpc_tls {
     const char *peer_name;
     /* Alternative to `dir` for clients. Must outlive the client. */
     struct dc_rpc_identity *identity;
+    /*
+     * Alternative to both, for a client without a certificate: the CAs of the server, whose
+     * certificate must match the target's host. Must outlive the client.
+     */
+    const char *ca_pem;
 };
 
 /* Creates a holder for client certificates that do not come from files. */

@@ -29,7 +29,7 @@ int dc_rpc_identity_pems(struct dc_rpc_identity *identity, struct dc_rpc_pems *r
 
 static inline bool dc_rpc_tls_on(const struct dc_rpc_tls *tls)
 {
-    return tls && (tls->dir || tls->identity);
+    return tls && (tls->dir || tls->identity || tls->ca_pem);
 }
 /* Returns a value that changes whenever the CA bundle, certificate or key does. */
 uint64_t dc_rpc_tls_stamp(const struct dc_rpc_tls *tls);

@@ -108,7 +108,12 @@
     X(STORAGEPROFILE, "cdi.kubevirt.io", "v1beta1", "storageprofiles", "StorageProfile",       \
       false)                                                                                   \
     X(CDICONFIG, "cdi.kubevirt.io", "v1beta1", "cdiconfigs", "CDIConfig", false)               \
-    X(CDI, "cdi.kubevirt.io", "v1beta1", "cdis", "CDI", false)
+    X(CDI, "cdi.kubevirt.io", "v1beta1", "cdis", "CDI", false)                                 \
+    /* The remaining kinds cannot be cached; see DC_KIND_BIT(). */                             \
+    X(METADATASERVICE, "cbt.storage.k8s.io", "v1beta1", "snapshotmetadataservices",            \
+      "SnapshotMetadataService", false)                                                        \
+    X(METADATASERVICE_ALPHA, "cbt.storage.k8s.io", "v1alpha1", "snapshotmetadataservices",     \
+      "SnapshotMetadataService", false)
 
 enum dc_kube_kind {
 #define X(name, group, version, plural, kind, namespaced) DC_KUBE_##name,
@@ -116,7 +121,7 @@ enum dc_kube_kind {
 #undef X
 };
 
-#define DC_KUBE_KINDS (DC_KUBE_CDI + 1) /* Number of kinds. */
+#define DC_KUBE_KINDS (DC_KUBE_METADATASERVICE_ALPHA + 1) /* Number of kinds. */
 
 struct dc_kube_resource {
     const char *group, *version, *plural;

@@ -41,8 +41,9 @@ void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text);
 
 /* --- For the runtime, and tests --- */
 
-#define DC_KIND_BIT(kind) (1ull << (kind))
-_Static_assert(DC_KUBE_KINDS <= 64, "a set of kinds is one word");
+/* A set of kinds is one word. Later kinds are in no set, so reading them from a view asserts. */
+#define DC_KIND_BIT(kind) ((uint64_t)((kind) <= DC_KUBE_CDI) << (kind) % 64)
+_Static_assert(DC_KUBE_CDI < 64, "too many kinds can be cached");
 
 struct dc_keys {
     void (*add)(struct dc_keys *keys, const char *ns, const char *text);

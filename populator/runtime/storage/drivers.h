@@ -123,6 +123,11 @@ struct dc_storage_traits {
     bool snapshots_outlive_volume;
     /* How many snapshots one volume can have by default. 0 if no limit is known. */
     unsigned max_snapshots;
+    /*
+     * The driver reports every block that differs between two snapshots of a Block volume. Only
+     * a test or a declaration makes this DC_TRAIT_YES.
+     */
+    enum dc_trait changed_block_tracking;
     /* A PVC is better cloned directly than through a snapshot. */
     bool prefers_volume_clones;
 

@@ -150,6 +150,7 @@ static void override_snapshots(const json_t *object, struct dc_storage_traits *t
         t->snapshots_restorable = DC_TRAIT_YES;
     override_trait(object, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, &t->snapshots_restorable);
     override_trait(object, DC_ANNOTATION_SNAPSHOTS_ATOMIC, &t->snapshots_atomic);
+    override_trait(object, DC_ANNOTATION_CHANGED_BLOCK_TRACKING, &t->changed_block_tracking);
 }
 
 /* "tags" adds a need for the namespace. It does not deny that there are separate keys. */
@@ -278,9 +279,11 @@ static struct dc_storage_traits resolve_traits(struct volume_facts volume, const
 
     if (csi_driver)
         apply_annotations(csi_driver, volume.is_block, &traits);
-    /* Zeros on the device decrypt to noise. */
-    if (traits.encrypts_with_luks && dc_parameter_is_on(volume.encrypted))
+    /* Zeros on the device decrypt to noise, and the LUKS header shifts the offsets. */
+    if (traits.encrypts_with_luks && dc_parameter_is_on(volume.encrypted)) {
         traits.new_space = DC_SPACE_ERASED;
+        traits.changed_block_tracking = DC_TRAIT_UNKNOWN;
+    }
     if (volume.is_block ||
         (volume.is_formatted_disk && traits.exact_restores == DC_EXACTNESS_UNKNOWN))
         apply_disk_traits(&traits);
@@ -427,5 +430,10 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
     if (driver && dc_json_str(volume, "spec.storageClassName") &&
         !dc_json_text_is(class, "provisioner", driver))
         traits.snapshots_outlive_volume = false;
+    /* A StorageClass of another driver has shown nothing about this one. */
+    if (traits.changed_block_tracking == DC_TRAIT_YES &&
+        !dc_json_text_is(class, "provisioner", facts.driver))
+        traits.changed_block_tracking =
+            resolve_traits(facts, NULL, csi_drivers).changed_block_tracking;
     return traits;
 }

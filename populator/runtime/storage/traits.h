@@ -30,6 +30,7 @@
 #define DC_ANNOTATION_SLOW_RESTORES            DC_PREFIX "slow-restores"
 #define DC_ANNOTATION_SAFE_DUPLICATES          DC_PREFIX "safe-duplicate-pvs"
 #define DC_ANNOTATION_SAFE_DIRECT_MODE         DC_PREFIX "safe-direct-mode"
+#define DC_ANNOTATION_CHANGED_BLOCK_TRACKING   DC_PREFIX "changed-block-tracking"
 
 /*
  * A format string for the command that disables zeroing beyond the image. Its argument is the

@@ -31,7 +31,8 @@
       "fill-mode" (list "direct|worker" "direct or worker")
       "max-snapshots" (list "[0-9]{1,9}" "a whole number")
       "provision-in-namespace" (list "true|false|tags" "true, false or tags") -}}
-{{- range list "background-restores" "detach-stops-writes" "exact-clones" "outlives-nodes" "private-storage"
+{{- range list "background-restores" "changed-block-tracking" "detach-stops-writes" "exact-clones"
+      "outlives-nodes" "private-storage"
       "read-only-views" "reads-as-zeros" "safe-direct-mode" "safe-duplicate-pvs" "slow-restores" "snapshots-atomic"
       "snapshots-cross-zones" "snapshots-outlive-volume" "snapshots-restorable" "zero-beyond-image" -}}
   {{- $_ := set $traits . (list "true|false" "true or false") -}}
