@@ -56,7 +56,8 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [list]
-  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed. patch: those of a held snapshot have no owner.
+  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed. patch: those of a held snapshot have no owner,
+  # and the StorageClass test gets the changed blocks in an annotation.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list, watch, create, patch, delete]

@@ -83,7 +83,8 @@ static int measure_device(struct volume_test *w, uint64_t *ret)
 
     *ret = (uint64_t)bytes;
     if (bytes < (off_t)DC_TEST_CHANGES_MIN_BYTES)
-        return dc_fail(&w->err, DC_DEVICE, bytes < 0 ? errno : 0, "the device is too small");
+        return dc_fail(&w->err, DC_DEVICE, bytes < 0 ? errno : 0,
+                       "this check needs a volume of 16 MiB; pass a larger --size");
     (void)snprintf(w->result, sizeof w->result, "%llu", (unsigned long long)bytes);
     return 0;
 }

@@ -45,6 +45,7 @@ decant_library(cli
         doctor/check_schedules.c doctor/check_snapshot_controller.c doctor/check_storage.c
         doctor/check_stuck_objects.c doctor/check_views.c doctor/doctor.c doctor/findings.c
         doctor/namespace_user.c doctor/observe_stuck_objects.c doctor/rollout_progress.c doctor/storage_traits.c
+        doctor/class_test/changed_blocks.c
         doctor/class_test/checks.c doctor/class_test/class_test.c doctor/class_test/cleanup.c
         doctor/class_test/conclusions.c doctor/class_test/driver_snapshots.c doctor/class_test/duplicate_pv.c
         doctor/class_test/host_directory.c doctor/class_test/objects.c doctor/class_test/pods_and_commands.c

@@ -8,7 +8,8 @@ decant_library(shared CONVERSION
         network/network_policy.c network/network_records.c
         reader_pod/reader_network.c reader_pod/reader_problems.c reader_pod/reader_request.c
         reader_pod/reader_spec.c
-        snapshot_metadata/block_map.c snapshot_metadata/delta_query.c snapshot_metadata/metadata_service.c
+        snapshot_metadata/block_map.c snapshot_metadata/delta_query.c snapshot_metadata/delta_report.c
+        snapshot_metadata/metadata_service.c
         source_spec/backup_source.c source_spec/content_record.c source_spec/credentials.c
         source_spec/import_kinds.c source_spec/renewed_url.c source_spec/source_spec.c
         source_spec/token_exchange.c source_spec/token_services.c

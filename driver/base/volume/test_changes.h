@@ -10,8 +10,8 @@
 #include "decant/err.h"
 
 #define DC_TEST_CHANGES 8
-/* The smallest volume that has room for the changes. */
-#define DC_TEST_CHANGES_MIN_BYTES DC_MIB
+/* On a smaller volume, rounding could make a reported change cover a missing one. */
+#define DC_TEST_CHANGES_MIN_BYTES (16 * DC_MIB)
 
 enum dc_test_change_kind {
     DC_CHANGE_FIRST_WRITE, /* Data is written where the volume has never been written. */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(exports CONVERSION
-    SOURCES bucket_layout.c controller.c coverage_metrics.c reconcile_helpers.c
+    SOURCES bucket_layout.c controller.c coverage_metrics.c delta_reports.c reconcile_helpers.c
         backups/ambiguity.c backups/backup_list.c backups/backup_readers.c
         backups/bucket_status.c backups/bucket_sync.c
         backups/child_waits.c backups/exceptions.c backups/lock_plan.c backups/lock_renewal.c

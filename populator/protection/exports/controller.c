@@ -10,6 +10,7 @@
 #include "exports/backups/schedule.h"
 #include "exports/bucket_layout.h"
 #include "exports/coverage_metrics.h"
+#include "exports/delta_reports.h"
 #include "exports/drills/drill_record.h"
 #include "exports/reader/volume.h"
 #include "exports/transfer/bucket_pods.h"
@@ -320,13 +321,10 @@ static void close_context(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VOLUMEEXPORT};
 
-static const struct dc_reconciler *const reconcilers[] = {&dc_ex_serve_reconciler,
-                                                          &dc_ex_push_reconciler,
-                                                          &dc_ex_schedule_reconciler,
-                                                          &dc_ex_leftover_reconciler,
-                                                          &dc_ex_orphan_reconciler,
-                                                          &dc_ex_bucket_pod_reconciler,
-                                                          &dc_export_guard};
+static const struct dc_reconciler *const reconcilers[] = {
+    &dc_ex_serve_reconciler,    &dc_ex_push_reconciler,        &dc_ex_schedule_reconciler,
+    &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler,      &dc_ex_bucket_pod_reconciler,
+    &dc_export_guard,           &dc_ex_delta_report_reconciler};
 
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POD, .changed = on_pod_changed},

@@ -50,6 +50,6 @@ TEST(exactly_the_listed_bytes_change_whatever_the_volume_contained)
                 after[at] = before[at];
             }
         }
-        assert_memory_equal(before, after, sizeof before);
+        assert_int_equal(memcmp(before, after, sizeof before), 0);
     }
 }

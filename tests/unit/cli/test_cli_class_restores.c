@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/cli/test_cli_class_restores.c - where the StorageClass test restores snapshots, and which
- * errors it takes for limitations of the storage.
+ * unit/cli/test_cli_class_restores.c - where the StorageClass test restores snapshots, which
+ * errors it takes for limitations of the storage, and what it concludes about changed blocks.
  */
 #include "lib/scene.h"
 #include "lib/test.h"
@@ -10,6 +10,7 @@
 
 #include "cli/doctor/class_test/class_test.h"
 #include "runtime/storage/traits.h"
+#include "shared/snapshot_metadata/delta_report.h"
 
 static struct scene *cluster;
 /* The PVC that was created last, or NULL. */
@@ -51,6 +52,12 @@ enum dc_kube_answer __wrap_cli_send_request(struct cli_session *s,
         return DC_KUBE_NOT_FOUND;
     if (request->verb == DC_KUBE_CREATE && request->ref.kind == DC_KUBE_PVC)
         store_pvc(request->body);
+    if (request->verb == DC_KUBE_MERGE_PATCH && !dc_json_bool(cluster->objects, "isSilent")) {
+        dc_autofree char *report = dc_json_text(dc_json_at(cluster->objects, "report"));
+
+        json_object_set_new(dc_json_at(scene_get(cluster, "snapshot"), "metadata"),
+                            "annotations", json_pack("{ss}", DC_ANNOTATION_CHANGES, report));
+    }
     *ret = request->verb == DC_KUBE_GET ? get_object(request->ref.kind) : json_object();
     if (*ret)
         return DC_KUBE_DONE;
@@ -67,6 +74,18 @@ enum dc_kube_answer __wrap_cli_list(struct cli_session *s, const struct dc_kube_
                ? json_deep_copy(dc_json_at(cluster->objects, "events"))
                : scene_list(cluster, list->ref.kind);
     return DC_KUBE_DONE;
+}
+
+__typeof__(cli_get_optional) __wrap_cli_get_optional;
+int __wrap_cli_get_optional(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                            json_t **ret, struct dc_err *err)
+{
+    (void)s, (void)name;
+    if (dc_json_text_is(cluster->objects, "service", "denied"))
+        return dc_fail(err, DC_DENIED, 0, "forbidden");
+    if (dc_json_text_is(cluster->objects, "service", dc_kube_resource(kind)->version))
+        *ret = json_object();
+    return 0;
 }
 
 __typeof__(class_test_delete_pvc) __wrap_class_test_delete_pvc;
@@ -93,6 +112,18 @@ static void add_verdict(struct scene *s, const struct class_test *p, const struc
 }
 
 /* Runs exact-restore. If the scene has "afterDeletion", applies it and runs snapshot-lifetime. */
+static void run_snapshot_checks(struct scene *s, struct class_test *p, struct dc_err *err)
+{
+    (void)class_test_check_restores(p, err);
+    if (dc_json_at(s->objects, "afterDeletion")) {
+        assert_int_equal(err->kind, DC_OK);
+        json_object_update(s->objects, dc_json_at(s->objects, "afterDeletion"));
+        scene_change(s, "pod.status=null pv=null");
+        (void)class_test_check_snapshot_lifetime(p, err);
+    }
+}
+
+/* Runs changed-blocks if the scene has "report", which the controller then answers with. */
 static void run_checks(struct scene *s)
 {
     dc_autojson json_t *created = json_array(), *advice = json_array();
@@ -109,13 +140,10 @@ static void run_checks(struct scene *s)
     struct dc_err err = {0};
 
     cluster = s;
-    (void)class_test_check_restores(&p, &err);
-    if (dc_json_at(s->objects, "afterDeletion")) {
-        assert_int_equal(err.kind, DC_OK);
-        json_object_update(s->objects, dc_json_at(s->objects, "afterDeletion"));
-        scene_change(s, "pod.status=null pv=null");
-        (void)class_test_check_snapshot_lifetime(&p, &err);
-    }
+    if (dc_json_at(s->objects, "report"))
+        (void)class_test_check_changed_blocks(&p, &err);
+    else
+        run_snapshot_checks(s, &p, &err);
     add_verdict(s, &p, &err);
     json_decref(dc_steal(pvc));
 }
@@ -178,3 +206,28 @@ static const struct scene_case only_a_lasting_error_shows_that_a_snapshot_was_lo
 };
 
 SCENE_TEST(only_a_lasting_error_shows_that_a_snapshot_was_lost, BASE, run_checks);
+
+#define TRACKED                                               \
+    BASE "service=v1beta1 report={'changed':[[0,33554432]]} " \
+         "pod.status.containerStatuses.0.state.terminated.message='33554432' "
+#define DECLARED(value) \
+    "class.metadata.annotations={'" DC_ANNOTATION_CHANGED_BLOCK_TRACKING "':'" value "'} "
+#define LACKS_LAST_BYTE "report={'changed':[[0,33554431]]} "
+
+static const struct scene_case only_a_complete_report_enables_changed_block_tracking[] = {
+    {"every change is reported", "", "node=any passed changed-block-tracking=true"},
+    {"by an older sidecar", "service=v1alpha1", "node=any passed changed-block-tracking=true"},
+    {"a change is missing", LACKS_LAST_BYTE, "node=any failed changed-block-tracking=false"},
+    {"although the trait is declared", LACKS_LAST_BYTE DECLARED("true"),
+     "node=any failed changed-block-tracking=false"},
+    {"the trait is denied", DECLARED("false"), "not-supported"},
+    {"the driver has no service", "service=null", "not-supported"},
+    {"the service cannot be read", "service=denied", "no-verdict"},
+    {"tracking is off", "report={'reason':'Fenced'}", "node=any not-supported"},
+    {"the stream fails", "report={'reason':'InternalError'}", "node=any no-verdict"},
+    {"the controller does not answer", "isSilent=true", "node=any no-verdict"},
+    {"the pod reports no size", "pod.status.containerStatuses.0.state.terminated.message=null",
+     "node=any no-verdict"},
+};
+
+SCENE_TEST(only_a_complete_report_enables_changed_block_tracking, TRACKED, run_checks);

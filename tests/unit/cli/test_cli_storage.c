@@ -60,6 +60,27 @@ TEST(direct_mode_is_safe_only_if_both_volume_modes_pass)
     }
 }
 
+TEST(one_missing_byte_fails_changed_block_tracking)
+{
+    /* Each round shortens another range, and the last round none. */
+    for (unsigned lacking = 0; lacking <= DC_TEST_CHANGES; lacking++) {
+        dc_autojson json_t *ranges = json_array();
+        struct dc_test_change missed = {.offset = 1};
+
+        for (unsigned i = 0; i < DC_TEST_CHANGES; i++) {
+            const struct dc_test_change c = dc_test_change_get(DC_GIB, i);
+
+            json_array_append_new(ranges,
+                                  json_pack("[II]", (json_int_t)c.offset,
+                                            (json_int_t)(c.offset + c.bytes) - (i == lacking)));
+        }
+        assert_int_equal(class_test_judge_changes(ranges, DC_GIB, &missed),
+                         lacking < DC_TEST_CHANGES ? CLASS_TEST_UNSAFE : CLASS_TEST_SAFE);
+        if (lacking < DC_TEST_CHANGES)
+            assert_int_equal(missed.offset, dc_test_change_get(DC_GIB, lacking).offset);
+    }
+}
+
 TEST(a_passed_test_overrides_nothing)
 {
     for (enum dc_trait known = 0; known <= DC_TRAIT_YES; known++) {

@@ -9,7 +9,7 @@ decant_scene_test(cli_class_cleanup decant_cli)
 target_link_options(test_cli_class_cleanup PRIVATE -Wl,--wrap=cli_send_request,--wrap=cli_list)
 decant_scene_test(cli_class_restores decant_cli)
 target_link_options(test_cli_class_restores PRIVATE
-    -Wl,--wrap=cli_send_request,--wrap=cli_list,--wrap=class_test_delete_pvc)
+    -Wl,--wrap=cli_send_request,--wrap=cli_list,--wrap=cli_get_optional,--wrap=class_test_delete_pvc)
 decant_scene_test(cli_storage decant_cli)
 decant_scene_test(cli_content_record decant_cli)
 decant_scene_test(cli_starting_pods decant_cli)

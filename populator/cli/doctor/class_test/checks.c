@@ -391,7 +391,7 @@ static int compare_export(const struct class_test *p, int image, struct dc_err *
                : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
 }
 
-static int require_exports(struct class_test *p, struct dc_err *err)
+int class_test_require_exports(struct class_test *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
     dc_autojson json_t *exports = NULL;
@@ -403,7 +403,7 @@ static int require_exports(struct class_test *p, struct dc_err *err)
 
 static int check_export(struct class_test *p, struct dc_err *err)
 {
-    if (require_exports(p, err) != 0 || require_disk(p, err) != 0 ||
+    if (class_test_require_exports(p, err) != 0 || require_disk(p, err) != 0 ||
         class_test_require_allowed_directory(p, "disk", err) != 0 ||
         class_test_download(p, "disk", "export.img", "raw", err) != 0)
         return -1;
@@ -431,7 +431,7 @@ static int compare_metadata(struct class_test *p, struct dc_err *err)
 
 static int check_files(struct class_test *p, struct dc_err *err)
 {
-    if (require_exports(p, err) != 0 ||
+    if (class_test_require_exports(p, err) != 0 ||
         class_test_require_allowed_directory(p, "files", err) != 0 ||
         class_test_download(p, "files", "files.tar", "tar", err) != 0 ||
         populate_by_upload(p, (struct class_test_pvc){.role = "archive"}, true, err) != 0)
@@ -551,6 +551,7 @@ const struct class_test_check *class_test_get_checks(void)
         {"file-clone", .run = check_file_clone},
         {"file-restore", .run = check_file_restore},
         {"snapshot-count", .run = class_test_check_snapshot_count},
+        {"changed-blocks", .run = class_test_check_changed_blocks},
         {"snapshot-lifetime", .run = class_test_check_snapshot_lifetime},
         {0},
     };

@@ -146,7 +146,7 @@ static void run_checks(struct class_test *p)
     struct dc_err cleanup = {0}, record = {0};
 
     (void)fprintf(stderr,
-                  "Testing StorageClass %s in namespace %s, with up to 19 volumes, 6 "
+                  "Testing StorageClass %s in namespace %s, with up to 20 volumes, 8 "
                   "snapshots, and temporary ones for copies.\n",
                   dc_name(p->class), p->ns);
     run_check(p, check++);

@@ -61,6 +61,8 @@ struct class_test {
     const char *image_file_role;
     /* The PV of the failed first attempt in the "start-over" check. */
     json_t *discarded;
+    /* The ranges that the controller has reported in the "changed-blocks" check. */
+    json_t *changed_ranges;
     /* The kinds of file metadata that the storage itself does not keep. */
     char unsupported_metadata[128];
     char node[256]; /* The node on which the first test pod ran. */
@@ -104,6 +106,13 @@ struct class_test_check {
  * share storage.
  */
 const struct class_test_check *class_test_get_checks(void);
+
+/* Fails with DC_UNSUPPORTED if Decant is installed without exports. */
+int class_test_require_exports(struct class_test *p, struct dc_err *err);
+
+/* --- changed_blocks.c --- */
+
+int class_test_check_changed_blocks(struct class_test *p, struct dc_err *err);
 
 /* --- driver_snapshots.c --- */
 

@@ -7,6 +7,7 @@
 #include "kube/object.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
+#include "shared/snapshot_metadata/delta_report.h"
 
 enum class_test_copy class_test_judge_copy(const char *original, const char *copy)
 {
@@ -58,6 +59,20 @@ enum class_test_result class_test_judge_direct_mode(enum dc_err_kind block,
     if (block == DC_UNSUPPORTED || filesystem == DC_UNSUPPORTED)
         return CLASS_TEST_SKIPPED;
     return block == DC_OK && filesystem == DC_OK ? CLASS_TEST_SAFE : CLASS_TEST_UNDECIDED;
+}
+
+enum class_test_result class_test_judge_changes(const json_t *ranges, uint64_t volume_bytes,
+                                                struct dc_test_change *ret_missed)
+{
+    for (unsigned i = 0; i < DC_TEST_CHANGES; i++) {
+        const struct dc_test_change c = dc_test_change_get(volume_bytes, i);
+
+        if (dc_delta_report_count(ranges, c.offset, c.offset + c.bytes) != c.bytes) {
+            *ret_missed = c;
+            return CLASS_TEST_UNSAFE;
+        }
+    }
+    return CLASS_TEST_SAFE;
 }
 
 enum dc_trait class_test_judge_safety(enum dc_trait known, enum class_test_result result)

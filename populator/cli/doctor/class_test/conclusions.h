@@ -8,6 +8,7 @@
  */
 #pragma once
 #include "base/volume/permit.h"
+#include "base/volume/test_changes.h"
 #include "runtime/storage/drivers.h"
 
 /* Whether the test files kept their metadata when the CSI driver restored or cloned them. */
@@ -44,7 +45,7 @@ bool class_test_may_trust_lifetime(const json_t *class, const json_t *csi_driver
 bool class_test_may_delete(const json_t *volume, const json_t *class, const json_t *csi_drivers,
                            enum dc_storage measured);
 
-/* The result of testing direct mode or duplicate PVs. */
+/* The result of testing direct mode, duplicate PVs or changed block tracking. */
 enum class_test_result {
     CLASS_TEST_SKIPPED,
     CLASS_TEST_UNDECIDED,
@@ -59,6 +60,13 @@ enum class_test_result {
 enum class_test_result class_test_judge_direct_mode(enum dc_err_kind block,
                                                     enum dc_err_kind filesystem,
                                                     bool upload_passed);
+
+/*
+ * Decides whether the `ranges` of a delta report contain every byte that the test has changed.
+ * If not, `*ret_missed` is the first change that they lack.
+ */
+enum class_test_result class_test_judge_changes(const json_t *ranges, uint64_t volume_bytes,
+                                                struct dc_test_change *ret_missed);
 
 /*
  * Returns the value to record for a safety trait, or DC_TRAIT_UNKNOWN for none. A test that
