@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import os
+import resource
 import shlex
 import statistics
 import subprocess
@@ -95,19 +96,20 @@ class Meter:
                       for device in Path("/sys/block").glob("loop*") if device.name != self.outer_device)
         # The server writes each byte that it sends to a socket, and each that it receives to a file.
         written = int(Path(f"/proc/{self.bucket_pid}/io").read_text().split("wchar:")[1].split()[0])
-        return Cost(time.monotonic(), sum(map(count_cpu_seconds, self.server_pids)), sectors * 512 / MIB, written / MIB)
+        ended = resource.getrusage(resource.RUSAGE_CHILDREN)
+        cpu_seconds = ended.ru_utime + ended.ru_stime + sum(map(count_cpu_seconds, self.server_pids))
+        return Cost(time.monotonic(), cpu_seconds, sectors * 512 / MIB, written / MIB)
 
     def measure(self, *command: str | Path) -> Cost:
         usage = self.directory / "usage"
         run("sync", "-f", self.directory)  # This command should not wait for the previous one's data.
         with self.output.open("wb") as output:
             before = self.read_counters()
-            result = subprocess.run(["/usr/bin/time", "-o", usage, "-f", "%U %S %M", *command], text=True, check=False,
+            result = subprocess.run(["/usr/bin/time", "-o", usage, "-f", "%M", *command], text=True, check=False,
                                     stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.PIPE)
             cost = self.read_counters() - before
         require(result.returncode == 0, f"{shlex.join(map(str, command))} has failed:\n{result.stderr[-2000:]}")
-        user, system, peak_kib = map(float, usage.read_text().split())
-        return dataclasses.replace(cost, cpu_seconds=cost.cpu_seconds + user + system, peak_mib=peak_kib / 1024)
+        return dataclasses.replace(cost, peak_mib=int(usage.read_text()) / 1024)
 
 
 def interleave(rounds: int, *contestants: Callable[[], Cost], prepare: Callable[[], object] = lambda: None) -> list[Cost]:

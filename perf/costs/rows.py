@@ -216,7 +216,8 @@ def measure_history(bench: Bench, count: int) -> dict[str, Cost]:
         at: Command = [directory, "--key", bench.bucket.key]
         return {"list": repeat(lambda: measure(names, "list", *at)),
                 "prune --dry-run": repeat(lambda: measure(names[7:], "prune", *at, "--keep-last", "7", "--dry-run")),
-                "verify one backup": repeat(lambda: measure(names[:1], "verify", *at, names[0]))}
+                "verify a named backup": repeat(lambda: measure(names[:1], "verify", *at, names[0])),
+                "verify the latest backup": repeat(lambda: measure([], "verify", *at))}
 
 
 def measure_histories(bench: Bench, counts: Sequence[int]) -> None:
@@ -224,4 +225,4 @@ def measure_histories(bench: Bench, counts: Sequence[int]) -> None:
     print_heading("operation", *(f"{count:,} backups: CPU s, s" for count in counts), "ratio of CPU times")
     for operation, first in costs[0].items():
         print_cells(operation, *(f"{each[operation].cpu_seconds:.2f}, {each[operation].seconds:.2f}" for each in costs),
-                    f"{costs[-1][operation].cpu_seconds / max(first.cpu_seconds, 0.01):.1f}")
+                    f"{costs[-1][operation].cpu_seconds / first.cpu_seconds:.1f}")
