@@ -181,8 +181,10 @@ static void start_export(TYPE(StartExportRequest) req)
         if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_FAILED))
             report_failure(s->error);
         if (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SUCCEEDED) ||
-            (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SERVING) && s->digest[0]))
+            (s->phase == CONSTANT(EXPORT_PHASE__EXPORT_SERVING) && s->digest[0])) {
+            (void)fprintf(stderr, "listed %llu files\n", (unsigned long long)s->listed_files);
             report_success(s->digest, s->stored_bytes, s->resumed_bytes, s->content);
+        }
         protobuf_c_message_free_unpacked(&s->base, NULL);
         (void)poll(NULL, 0, 20);
     } while (!get_number("detach", "0"));
