@@ -223,6 +223,7 @@ static const struct rule rules_of_network[] = {
 static const struct rule rules_of_reading[] = {
     {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
     {SYS_ioctl, {IS(1, (unsigned)FS_IOC_FIEMAP)}},
+    {.call = SYS_preadv2},
     /* Only the spill files from the parent are open for writing. */
     {.call = SYS_pwrite64},
 };

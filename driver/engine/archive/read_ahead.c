@@ -4,7 +4,7 @@
  *
  * The advice does not wait for the data, so one thread keeps a local disk busy. But a lookup
  * waits for an uncached inode, and open(2) for a file server. A thread that had to wait
- * therefore wakes another.
+ * therefore wakes another. Where the files are cached anyway, the threads only take samples.
  */
 #include "archive/read_ahead.h"
 
@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "archive/entry_path.h"
@@ -26,6 +27,9 @@
 #define BATCH_FILES 32u
 /* A file that takes longer than this has waited for the storage. */
 #define SLOW_NS UINT64_C(150000)
+/* After this many cached files, only one in SAMPLE_DISTANCE is loaded, until one is not. */
+#define CACHED_FILES    32u
+#define SAMPLE_DISTANCE 16u
 
 struct read_ahead {
     struct tree root;
@@ -39,6 +43,7 @@ struct read_ahead {
 
     struct dc_monitor monitor; /* Protects the fields below. */
     bool is_stopping;
+    uint64_t cached_in_a_row;
     uint64_t added, taken; /* File n is in paths[n % READ_AHEAD_FILES]. */
     char paths[READ_AHEAD_FILES][PATH_MAX];
 };
@@ -54,21 +59,27 @@ static void load_directory(int dir, const char *name)
         (void)!getdents64(fd, first, sizeof first);
 }
 
-static void load_contents(const struct read_ahead *r, int dir, const char *name, off_t size)
+/* Returns true if the data was in the page cache already. */
+static bool load_contents(const struct read_ahead *r, int dir, const char *name, off_t size)
 {
     dc_autoclose int fd =
         openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    char byte;
 
     if (fd < 0)
-        return;
+        return false;
     /* Preallocated space would count as data once it is in the page cache. */
     const off_t end = r->fs_traits & DC_FS_SEEKS_IN_PAGE_CACHE ? lseek(fd, 0, SEEK_HOLE) : size;
-    if (end > 0)
-        (void)posix_fadvise(fd, 0, DC_MIN(end, (off_t)READ_AHEAD_FILE_BYTES),
-                            POSIX_FADV_WILLNEED);
+    if (end <= 0 || posix_fadvise(fd, 0, DC_MIN(end, (off_t)READ_AHEAD_FILE_BYTES),
+                                  POSIX_FADV_WILLNEED) != 0)
+        return false;
+    /* Data that the advice has just requested is not there yet. Keep the atime. */
+    return fcntl(fd, F_SETFL, O_NOATIME | O_NONBLOCK) == 0 &&
+           preadv2(fd, &(struct iovec){&byte, 1}, 1, 0, RWF_NOWAIT) == 1;
 }
 
-static void load_file(const struct read_ahead *r, struct tree *t, const char *path)
+/* Returns false if the file was, or may have been, missing from the caches. */
+static bool load_file(const struct read_ahead *r, struct tree *t, const char *path)
 {
     struct dc_err ignored = {0};
     char clean[PATH_MAX];
@@ -76,34 +87,38 @@ static void load_file(const struct read_ahead *r, struct tree *t, const char *pa
     struct stat st;
     int dir = -1;
 
+    /* The reader may leave out what is mounted in the tree. */
     if (entry_path_clean(path, clean, &ignored) != 0 ||
         tree_find_parent(t, clean, &dir, &name, &ignored) != 0 ||
-        fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return;
-    /* The reader may leave out what is mounted in the tree. */
-    if (st.st_dev != t->dev)
-        return;
+        fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || st.st_dev != t->dev)
+        return false;
     if (S_ISDIR(st.st_mode))
         load_directory(dir, name);
     else if (r->mode == READ_AHEAD_CONTENTS && S_ISREG(st.st_mode) && st.st_size > 0)
-        load_contents(r, dir, name, st.st_size);
+        return load_contents(r, dir, name, st.st_size);
+    return true;
 }
 
-/* Waits for the next file. Returns false if the thread is to exit. */
-static bool take_path(struct read_ahead *r, bool wants_help, char ret[PATH_MAX])
+enum outcome { OUTCOME_CACHED, OUTCOME_REQUESTED, OUTCOME_WAITED };
+
+/* Takes the outcome of the previous file, and waits for the next. Returns false to exit. */
+static bool take_path(struct read_ahead *r, enum outcome previous, char ret[PATH_MAX])
 {
     dc_monitor_lock(&r->monitor);
+    r->cached_in_a_row = previous == OUTCOME_CACHED ? r->cached_in_a_row + 1 : 0;
     while (!r->is_stopping && r->taken == r->added)
         dc_monitor_wait(&r->monitor);
     const bool has_path = !r->is_stopping;
     if (has_path) {
-        const char *path = r->paths[r->taken++ % READ_AHEAD_FILES];
+        const char *path = r->paths[r->taken % READ_AHEAD_FILES];
+        const uint64_t step = r->cached_in_a_row > CACHED_FILES ? SAMPLE_DISTANCE : 1;
 
         memcpy(ret, path, strlen(path) + 1);
+        r->taken = DC_MIN(r->taken + step, r->added);
     }
     const bool has_more = r->taken < r->added;
     dc_monitor_unlock(&r->monitor);
-    if (wants_help && has_more)
+    if (previous == OUTCOME_WAITED && has_more)
         dc_monitor_wake_one(&r->monitor);
     return has_path;
 }
@@ -115,11 +130,12 @@ static void run_thread(void *arg, unsigned index)
     char path[PATH_MAX];
 
     (void)index;
-    for (bool was_slow = false; take_path(r, was_slow, path);) {
+    for (enum outcome outcome = OUTCOME_REQUESTED; take_path(r, outcome, path);) {
         const uint64_t start_ns = dc_clock_ns();
 
-        load_file(r, &t, path);
-        was_slow = dc_clock_ns() - start_ns > SLOW_NS;
+        outcome = load_file(r, &t, path) ? OUTCOME_CACHED : OUTCOME_REQUESTED;
+        if (dc_clock_ns() - start_ns > SLOW_NS)
+            outcome = OUTCOME_WAITED;
     }
     t.root = -1; /* It is borrowed. */
     tree_close(&t);

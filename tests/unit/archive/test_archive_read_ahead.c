@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* archive/test_archive_read_ahead.c - what is read ahead, and how often the parent is asked. */
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <sys/xattr.h>
 #include <time.h>
 
@@ -15,6 +17,7 @@
 #include "archive/xattrs.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 #include "lib/skip.h"
@@ -26,11 +29,14 @@ static char dir[FIXTURE_DIR];
 static struct tree root;
 static _Atomic unsigned advised, files_opened, directories_read;
 static _Atomic off_t advised_bytes;
+static bool is_cached;
 static unsigned batches, single_requests;
 
 __typeof__(openat) __real_openat, __wrap_openat;
 __typeof__(posix_fadvise) __wrap_posix_fadvise;
 __typeof__(getdents64) __wrap_getdents64;
+__typeof__(preadv2) __real_preadv2, __wrap_preadv2;
+__typeof__(dc_clock_ns) __wrap_dc_clock_ns;
 
 int __wrap_openat(int at, const char *name, int flags, ...)
 {
@@ -53,12 +59,27 @@ ssize_t __wrap_getdents64(int fd, void *to, size_t len)
     return 0;
 }
 
+ssize_t __wrap_preadv2(int fd, const struct iovec *to, int n, off_t at, int flags)
+{
+    if (is_cached)
+        return __real_preadv2(fd, to, n, at, flags & ~RWF_NOWAIT);
+    errno = EAGAIN;
+    return -1;
+}
+
+/* No file counts as slow, whatever the machine's load. */
+uint64_t __wrap_dc_clock_ns(void)
+{
+    return 0;
+}
+
 static int set_up(void **state)
 {
     (void)state;
     fixture_dir(dir);
     advised = files_opened = directories_read = 0;
     advised_bytes = 0;
+    is_cached = false;
     batches = single_requests = 0;
     return tree_open(dir, &root, &(struct dc_err){0});
 }
@@ -175,6 +196,28 @@ TEST_WITH(walk_reads_a_bounded_distance_ahead, set_up, tear_down)
         assert_int_equal(visited, FILES);
         assert_int_equal(advised, FILES);
     }
+}
+
+TEST_WITH(cached_files_are_only_sampled_and_keep_their_atime, set_up, tear_down)
+{
+    const struct timespec long_ago[] = {{.tv_sec = 1}, {.tv_nsec = UTIME_OMIT}};
+    dc_autoclose int fd = create_file("file", 1);
+    struct read_ahead *r = read_ahead_new(&root, READ_AHEAD_CONTENTS);
+    struct stat st;
+
+    assert_int_equal(futimens(fd, long_ago), 0);
+    is_cached = true;
+    for (unsigned i = 0; i < FILES; i++) {
+        const unsigned before = advised;
+
+        /* A whole batch, of which at least one file is loaded. */
+        for (unsigned j = 0; j < 32; j++)
+            read_ahead_add(r, "./file");
+        await_count(&advised, before + 1);
+    }
+    read_ahead_free_at(&r);
+    assert_in_range(advised, FILES, 32 * FILES / 2);
+    assert_true(fstat(fd, &st) == 0 && st.st_atime == 1);
 }
 
 /* --- Attributes --- */
