@@ -207,14 +207,23 @@ const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH])
     return ret;
 }
 
-ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX])
+static ssize_t read_up_to(int dir, const char *file, const char *name, char *ret, size_t size)
 {
-    _Static_assert(XATTR_LIST_MAX <= XATTR_SIZE_MAX, "a list fits where a value does");
     char path[ATTRIBUTE_PATH];
 
+    if (!file)
+        return name[0] ? fgetxattr(dir, name, ret, size) : flistxattr(dir, ret, size);
     (void)attribute_path(dir, file, path);
-    return name[0] ? lgetxattr(path, name, ret, XATTR_SIZE_MAX)
-                   : llistxattr(path, ret, XATTR_LIST_MAX);
+    return name[0] ? lgetxattr(path, name, ret, size) : llistxattr(path, ret, size);
+}
+
+/* The kernel allocates a buffer of the size that it is given, so a small one is tried first. */
+ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    _Static_assert(XATTR_LIST_MAX == XATTR_SIZE_MAX, "lists and values have the same limit");
+    const ssize_t len = read_up_to(dir, file, name, ret, DC_KIB);
+
+    return len < 0 && errno == ERANGE ? read_up_to(dir, file, name, ret, XATTR_SIZE_MAX) : len;
 }
 
 ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,

@@ -55,7 +55,10 @@ bool attribute_is_encoded(const char *name, const char *encoded);
 #define ATTRIBUTE_PATH (32 + NAME_MAX)
 const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH]);
 
-/* Calls lgetxattr(2) on `file` in dir, or llistxattr(2) if name is "". */
+/*
+ * Calls lgetxattr(2) on `file` in dir, or llistxattr(2) if name is "". If `file` is NULL, `dir`
+ * is the open file itself, which is much faster.
+ */
 ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX]);
 /*
  * Like attribute_read(), on behalf of a sandboxed process, which cannot see trusted.* itself.

@@ -28,6 +28,7 @@ struct walk {
     const struct dc_tree_sum_spec *spec;
     struct dc_tree_summary summary;
     int dir;          /* The current entry's directory. */
+    int fd;           /* The current entry if its data has been read, and otherwise -1. */
     const char *path; /* The current entry: "" for the root, and otherwise "/a/b". */
     char buf[BUFFER];
     char attribute_names[XATTR_SIZE_MAX];
@@ -60,7 +61,8 @@ static int sum_file(struct walk *w, int fd, uint64_t size, struct dc_sum *ret,
                     struct dc_err *err)
 {
     for (uint64_t at = 0; at < size;) {
-        const off_t data = lseek(fd, (off_t)at, SEEK_DATA);
+        /* Zeros do not count, so the holes of a small file may as well be read. */
+        const off_t data = size > BUFFER ? lseek(fd, (off_t)at, SEEK_DATA) : 0;
 
         if (data < 0 && errno == ENXIO)
             break;
@@ -81,7 +83,6 @@ static int sum_file(struct walk *w, int fd, uint64_t size, struct dc_sum *ret,
 static int find_file_sum(struct walk *w, const char *name, struct stat *st, struct dc_sum *ret,
                          struct dc_err *err)
 {
-    dc_autoclose int fd = -1;
     struct dc_content_sum known;
 
     if (strcmp(w->path, "/" DC_IMAGE_NAME) == 0 &&
@@ -89,9 +90,9 @@ static int find_file_sum(struct walk *w, const char *name, struct stat *st, stru
         *ret = known.sum;
         return 0;
     }
-    if (pack_open(w->dir, name, st, &fd, err) != 0)
+    if (pack_open(w->dir, name, st, &w->fd, err) != 0)
         return -1;
-    return sum_file(w, fd, (uint64_t)st->st_size, ret, err);
+    return sum_file(w, w->fd, (uint64_t)st->st_size, ret, err);
 }
 
 /* Starts the buffer with `head` and the entry's path. Returns their length. */
@@ -172,10 +173,17 @@ static bool is_workload_attribute(const char *name)
                                    : kind != ATTRIBUTE_IMPLIED;
 }
 
+static ssize_t read_attribute(const struct walk *w, const char *file, const char *name,
+                              char *ret)
+{
+    return w->fd >= 0 ? attribute_read(w->fd, NULL, name, ret)
+                      : attribute_read(w->dir, file, name, ret);
+}
+
 static int add_attributes(struct walk *w, const char *file, struct dc_err *err)
 {
     const char *names = w->attribute_names;
-    const ssize_t names_len = attribute_read(w->dir, file, "", w->attribute_names);
+    const ssize_t names_len = read_attribute(w, file, "", w->attribute_names);
 
     if (names_len < 0)
         return errno == EOPNOTSUPP ? 0 : fail_entry("list its attributes", err);
@@ -183,7 +191,7 @@ static int add_attributes(struct walk *w, const char *file, struct dc_err *err)
         if (!is_workload_attribute(name))
             continue;
         const size_t len = begin_record(w, name, strlen(name) + 1);
-        const ssize_t n = attribute_read(w->dir, file, name, w->buf + len);
+        const ssize_t n = read_attribute(w, file, name, w->buf + len);
         if (n >= 0)
             add_record(w, DC_TREE_ATTRIBUTES, len + (size_t)n);
         else if (errno != ENODATA)
@@ -198,8 +206,11 @@ static int add_entry(void *arg, struct walk_entry *e, struct dc_err *err)
 
     w->dir = e->dir;
     w->path = e->path + strlen(".");
-    if (report_progress(w, 0, err) != 0 || add_contents(w, e->name, &e->stat, err) != 0 ||
-        (w->spec->reads_attributes && add_attributes(w, e->name, err) != 0))
+    const bool is_read = report_progress(w, 0, err) == 0 &&
+                         add_contents(w, e->name, &e->stat, err) == 0 &&
+                         (!w->spec->reads_attributes || add_attributes(w, e->name, err) == 0);
+    dc_close_at(&w->fd);
+    if (!is_read)
         return -1;
     add_metadata(w, &e->stat);
     return 0;
@@ -220,6 +231,7 @@ int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summar
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum the volume");
     w->spec = spec;
+    w->fd = -1;
     if (tree_open(spec->directory, &root, err) != 0)
         return tree_convert_to_source_error(err);
     if (tree_walk(&walk, err) != 0)

@@ -5,6 +5,7 @@
 #include <archive.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <stdio.h>
@@ -385,6 +386,9 @@ ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t
 {
     if (!strstr(path, "/heavy"))
         return __real_lgetxattr(path, name, value, size);
+    errno = ERANGE;
+    if (size < XATTR_SIZE_MAX)
+        return -1;
     memset(value, 'x', size);
     return (ssize_t)size;
 }
