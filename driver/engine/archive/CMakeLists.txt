@@ -4,7 +4,7 @@ decant_library(archive CONVERSION
         entry_path.c entry_reader.c file_content.c file_readback.c file_record.c hard_links.c
         list_entries.c member_list.c member_scan.c meta_place.c mounted_data.c omitted_items.c
         overrides.c pack.c pack_entry.c patterns.c pax_header.c safe_paths.c sorter.c sparse_map.c
-        plain_files.c read_ahead.c
+        background_flush.c plain_files.c read_ahead.c
         spool.c tar_entries.c tar_header.c tree_fingerprint.c tree_walk.c unpack.c unpack_log.c
         untar_sink.c ustar_block.c virtual_entry.c virtual_tar.c work_directory.c xattrs.c
     LINK decant_base decant_chain decant_sink PkgConfig::ARCHIVE Threads::Threads)

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "archive/background_flush.h"
 #include "archive/ceph_fuse.h"
 #include "archive/entry_metadata.h"
 #include "archive/entry_path.h"
@@ -66,6 +67,7 @@ struct unpack {
     bool is_padded;      /* An end marker was synthesised after the end of an image layer. */
     struct dc_err cause; /* The error that stopped the read callback, if any. */
     struct ceph_fuse_files ceph_fuse;
+    struct background_flush flush;
 };
 
 /* --- Input --- */
@@ -240,6 +242,23 @@ static uint64_t start_writeback(int fd, uint64_t behind)
     return 0;
 }
 
+/*
+ * With its size set first, an oversized file fails immediately, a hole needs no write, and a
+ * resumed restore can check the file. Other files get their size from their data.
+ */
+static bool needs_size_first(const struct unpack *u, uint64_t size)
+{
+    return size >= WRITE_BEHIND || u->entries.allocation != DC_FILE_DENSE || u->input->log;
+}
+
+static int set_size(int fd, uint64_t size, struct dc_err *err)
+{
+    if (ftruncate(fd, (off_t)size) == 0)
+        return 0;
+    return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
+                   "set its size to %llu bytes", (unsigned long long)size);
+}
+
 /* Writes each data extent at its offset, leaving holes in between. */
 static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
 {
@@ -278,6 +297,8 @@ static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err 
     }
     if (rc != ARCHIVE_EOF)
         return reader_fail(u, err);
+    if (stored < size && !needs_size_first(u, size) && set_size(fd, size, err) != 0)
+        return -1;
     return checker ? checker->end_data(checker->arg, err) : 0;
 }
 
@@ -305,15 +326,15 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
         return dc_fail(err, DC_CORRUPT, 0, "its size is negative");
     if (open_file(u, path, size, &fd, err) != 0)
         return -1;
-    /* Set the size first, so that an oversized file fails immediately. */
-    if (ftruncate(fd, size) != 0)
-        return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
-                       "set its size to %lld bytes", (long long)size);
+    if (needs_size_first(u, (uint64_t)size) && set_size(fd, (uint64_t)size, err) != 0)
+        return -1;
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
         write_content(u, fd, (uint64_t)size, err) != 0 ||
         meta_apply_to_file(&u->meta, fd, path, e, err) != 0 ||
         tree_close_file(u->tree, &fd, err) != 0)
         return -1;
+    /* write_content() has started the writeback of the rest. */
+    background_flush_add(&u->flush, u->tree->root, (uint64_t)size % WRITE_BEHIND);
     return ceph_fuse_add_file(&u->ceph_fuse, path, err);
 }
 
@@ -729,6 +750,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 
     int rc = unpack_archive(&u, err);
+    background_flush_done(&u.flush);
     unpack_log_end(input->log);
     file_readback_free(&u.readback);
     deferred_dirs_done(&u.deferred);

@@ -11,22 +11,27 @@
 #include <string.h>
 #include <sys/mount.h>
 
+#include "archive/background_flush.h"
 #include "archive_fixture.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
 #include "decant/cleanup.h"
 #include "lib/skip.h"
 #include "lib/test.h"
 
 /* If not 0, syncfs fails with this errno. */
 static int no_syncfs;
-static unsigned syncfs_calls;
+static _Atomic unsigned syncfs_calls;
+static _Atomic int first_flushed, last_flushed; /* Descriptors. */
 
 int __wrap_syncfs(int fd);
 
 int __wrap_syncfs(int fd)
 {
     assert_true(fcntl(fd, F_GETFD) >= 0);
-    syncfs_calls++;
+    if (syncfs_calls++ == 0)
+        first_flushed = fd;
+    last_flushed = fd;
     errno = no_syncfs;
     return no_syncfs ? -1 : 0;
 }
@@ -125,6 +130,31 @@ TEST(directory_is_flushed_once_after_success)
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_NO_SPACE);
     no_syncfs = 0;
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* syncfs(2) reports an error only once for each open file, so the two must not share one. */
+TEST(many_small_files_are_also_flushed_meanwhile)
+{
+    dc_autoclose int tmp = open("/tmp", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct archive_run r;
+    struct t_tar t = {0};
+    char name[16];
+
+    if (!dc_fs_has_trait(tmp, DC_FS_LOCAL))
+        skip_as_not_applicable("/tmp is not a known local file system");
+    archive_run_init(&r);
+    for (unsigned i = 0; i <= BACKGROUND_FLUSH_BYTES / DC_MIB; i++) {
+        (void)snprintf(name, sizeof name, "%u", i);
+        t_tar_add(&t, &(struct t_tar_entry){.name = name, .size = DC_MIB});
+    }
+    t_tar_end(&t);
+    syncfs_calls = 0;
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(syncfs_calls, 2);
+    assert_int_not_equal(first_flushed, last_flushed);
     free(t.data);
     archive_run_done(&r);
 }
