@@ -39,11 +39,25 @@ struct dc_backup_record {
     struct dc_file_stat file, directory;
 };
 
+/* Where a backup's contents come from. The IDs are hashes, and are 0 if they are unknown. */
+struct dc_capture {
+    /* No later than the moment at which the contents were captured, in seconds since 1970. */
+    int64_t time;
+    uint64_t source;   /* The storage that the workload writes to. */
+    uint64_t snapshot; /* The CSI snapshot that was read. */
+    uint64_t reader;   /* What decides the bytes of a tar header, apart from its file. */
+    /* The number of pieces in each block of a tar archive. */
+    uint32_t block_pieces;
+    /* Selects the data that this backup has read although it seemed unchanged. */
+    uint32_t turn;
+};
+
 enum dc_table_section { DC_TABLE_FILES, DC_TABLE_PAGES, DC_TABLE_BLOCKS, DC_TABLE_SECTIONS };
 
 struct dc_table_head {
     char index_sha256[DC_SHA256_HEX]; /* Of the index that the table belongs to, as stored. */
     struct dc_backup_record record;
+    struct dc_capture capture; /* Stored only if its source is known. */
     /* `files` and `pages` are empty for a disk, and if there were too many files to list. */
     struct {
         uint64_t len;
@@ -57,6 +71,7 @@ struct dc_table_head {
 /* A page ends with the entry that takes it to this many uncompressed bytes. */
 #define DC_TABLE_PAGE      (64 * DC_KIB)
 #define DC_TABLE_ENTRY_MAX (2 * PATH_MAX + 256)
+#define DC_TABLE_PAGE_MAX  (DC_TABLE_PAGE + DC_TABLE_ENTRY_MAX)
 
 struct dc_table_entry {
     const char *path; /* Relative to the root, which is "". */
@@ -72,6 +87,10 @@ struct dc_table_entry {
     /* Checksums that are 0 for none. A hard link has none. See archive/file_record.h. */
     uint64_t content, access_acl, default_acl, attributes;
     uint64_t archive_bytes; /* The length of its header, data and padding in the archive. */
+    uint64_t space;         /* Its share of the record's `space`. */
+    /* Both are 0 if a later backup must read the file again. See archive/member_list.h. */
+    uint32_t header_bytes;
+    uint64_t fingerprint;
 };
 
 /* Appends the head's text. */
@@ -87,11 +106,15 @@ int dc_table_head_parse(const char *text, struct dc_table_head *ret, size_t *ret
 void dc_table_add_number(struct dc_buf *to, uint64_t n);
 void dc_table_add_entry(struct dc_buf *to, const struct dc_table_entry *e);
 /*
- * Parse the number or entry at *at, and advance it. The entry's strings point into the input.
+ * Parse the number, path or entry at *at, and advance it. Strings point into the input.
  * They return false if the input is malformed.
  */
 bool dc_table_take_number(const char **at, const char *end, uint64_t *ret);
+bool dc_table_take_path(const char **at, const char *end, const char **ret);
 bool dc_table_take_entry(const char **at, const char *end, struct dc_table_entry *ret);
 
 /* Compares paths by component, which is the order of entries. */
 int dc_table_compare_paths(const char *a, const char *b);
+
+/* Fails with DC_CORRUPT, and gives `what` as the cause. */
+int dc_table_fail_damaged(const char *what, struct dc_err *err);
