@@ -76,8 +76,12 @@ int dc_live_pack_estimate(const char *directory, const struct dc_export_cancel_h
     if (tree_open(directory, &root, err) != 0)
         return tree_convert_to_source_error(err);
     struct estimate e = {.dev = root.dev, .fs_traits = dc_fs_get_traits(root.root)};
-    const struct walk_spec walk = {
-        .root = &root, .visit = add_to_estimate, .arg = &e, .watch = watch, .is_in_use = true};
+    const struct walk_spec walk = {.root = &root,
+                                   .visit = add_to_estimate,
+                                   .arg = &e,
+                                   .watch = watch,
+                                   .is_in_use = true,
+                                   .reads_ahead = READ_AHEAD_METADATA};
     const int rc = tree_walk(&walk, err);
 
     tree_close(&root);
@@ -144,8 +148,8 @@ static int commit_entry(struct live_pack *p, const char *name, struct dc_err *er
     struct dc_file_record *record = &p->file.record;
 
     record->entry.archive_bytes = p->file.entry.size;
+    record->entry.space = dc_file_record_estimate_space(record, name);
     dc_table_add_entry(&text, &record->entry);
-    dc_table_add_number(&text, dc_file_record_estimate_space(record, name));
     if (text.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "table of files");
     p->has_begun = false;
@@ -204,7 +208,8 @@ static int send_file(struct live_pack *p, const struct walk_entry *file, struct 
                                         .path = file->path,
                                         .link = p->link[0] ? p->link : NULL,
                                         .stat = &file->stat,
-                                        .left = &left};
+                                        .left = &left,
+                                        .ahead = file->ahead};
     if (live_file_open(&spec, p->buffer, f, err) == 0 &&
         live_file_checksum(f, p->watch, p->buffer, err) == 0 &&
         tar_entry_map_and_write_header(&f->entry, &p->writer, p->fs_traits, err) == 0 &&
@@ -315,7 +320,8 @@ static int pack_tree(struct live_pack *p, struct dc_err *err)
                                    .sorted_names = &names,
                                    .watch = p->watch,
                                    .left = &p->left,
-                                   .is_in_use = true};
+                                   .is_in_use = true,
+                                   .reads_ahead = READ_AHEAD_CONTENTS};
     char left_out[DC_LEFT_OUT_SIZE];
 
     if (tree_walk(&walk, err) != 0 || check_root(&p->root, err) != 0)

@@ -83,7 +83,8 @@ static int pack_entry(void *arg, struct walk_entry *file, struct dc_err *err)
                                         .path = file->path,
                                         .link = link[0] ? link : NULL,
                                         .stat = &file->stat,
-                                        .left = &p->left};
+                                        .left = &p->left,
+                                        .ahead = file->ahead};
     if (tar_entry_open(&spec, &e, err) != 0 ||
         tar_entry_map_and_write_header(&e, &p->writer, p->fs_traits, err) != 0)
         return -1;
@@ -94,8 +95,12 @@ static int write_tree(struct pack *p, const struct tree *root, const char *spill
                       struct dc_err *err)
 {
     static const char end_marker[DC_TAR_END_BYTES];
-    const struct walk_spec walk = {
-        .root = root, .visit = pack_entry, .arg = p, .spill_dir = spill_dir, .left = &p->left};
+    const struct walk_spec walk = {.root = root,
+                                   .visit = pack_entry,
+                                   .arg = p,
+                                   .spill_dir = spill_dir,
+                                   .left = &p->left,
+                                   .reads_ahead = READ_AHEAD_CONTENTS};
 
     if (tree_walk(&walk, err) != 0 || flush_buffer(p, err) != 0)
         return -1;
