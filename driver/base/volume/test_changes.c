@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/test_changes.c - places and makes the changes that test changed block tracking. */
+/* base/volume/test_changes.c - makes the changes that test changed block tracking. */
 #include "base/volume/test_changes.h"
 
 #include <assert.h>

@@ -132,7 +132,7 @@ static int compare_chunk(const struct dc_image_scan *scan, const struct side *ba
     return 0;
 }
 
-/* Returns whether both images use the same extent at `at`. Lowers `*end` to where either ends. */
+/* Whether both images use the same extent at `at`. Lowers `*end` to where either ends. */
 static bool share_extent(struct side *base, struct side *target, uint64_t at, uint64_t *end)
 {
     if (at < base->data_start || at < target->data_start)

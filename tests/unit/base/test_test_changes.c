@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/base/test_test_changes.c - the changes with which doctor tests changed block tracking. */
+/* unit/base/test_test_changes.c - the changes that test changed block tracking. */
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -111,7 +111,7 @@ static void add_verdict(struct scene *s, const struct class_test *p, const struc
                   dc_json_text_or_empty(item, "value"));
 }
 
-/* Runs exact-restore. If the scene has "afterDeletion", applies it and runs snapshot-lifetime. */
+/* Runs exact-restore. With "afterDeletion", applies that and runs snapshot-lifetime. */
 static void run_snapshot_checks(struct scene *s, struct class_test *p, struct dc_err *err)
 {
     (void)class_test_check_restores(p, err);

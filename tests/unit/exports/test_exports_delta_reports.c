@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/exports/test_exports_delta_reports.c - which snapshots the controller compares on request,
- * and how it reports the result.
+ * unit/exports/test_exports_delta_reports.c - which snapshots the controller compares on
+ * request, and how it reports the result.
  */
 #include "lib/scene.h"
 

@@ -391,16 +391,6 @@ static int compare_export(const struct class_test *p, int image, struct dc_err *
                : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
 }
 
-int class_test_require_exports(struct class_test *p, struct dc_err *err)
-{
-    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
-    dc_autojson json_t *exports = NULL;
-
-    if (cli_list(p->session, &list, &exports, &(struct dc_err){0}) == DC_KUBE_NOT_FOUND)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without exports");
-    return 0;
-}
-
 static int check_export(struct class_test *p, struct dc_err *err)
 {
     if (class_test_require_exports(p, err) != 0 || require_disk(p, err) != 0 ||

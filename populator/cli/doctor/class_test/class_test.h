@@ -107,9 +107,6 @@ struct class_test_check {
  */
 const struct class_test_check *class_test_get_checks(void);
 
-/* Fails with DC_UNSUPPORTED if Decant is installed without exports. */
-int class_test_require_exports(struct class_test *p, struct dc_err *err);
-
 /* --- changed_blocks.c --- */
 
 int class_test_check_changed_blocks(struct class_test *p, struct dc_err *err);
@@ -170,6 +167,8 @@ int class_test_get_object(struct class_test *p, enum dc_kube_kind kind, const ch
                           const char *name, json_t **ret, struct dc_err *err);
 /* The PV that the PVC is bound to. */
 int class_test_get_pv(struct class_test *p, const char *role, json_t **ret, struct dc_err *err);
+/* Fails with DC_UNSUPPORTED if Decant is installed without exports. */
+int class_test_require_exports(struct class_test *p, struct dc_err *err);
 /*
  * Create an object, and record it for cleanup. Takes ownership of `body`, the manifest without
  * its kind and name.

@@ -41,6 +41,16 @@ int class_test_get_pv(struct class_test *p, const char *role, json_t **ret, stru
                                  dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
 }
 
+int class_test_require_exports(struct class_test *p, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
+    dc_autojson json_t *exports = NULL;
+
+    if (cli_list(p->session, &list, &exports, &(struct dc_err){0}) == DC_KUBE_NOT_FOUND)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without exports");
+    return 0;
+}
+
 int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const char *role,
                              json_t *body, struct dc_err *err)
 {
