@@ -71,7 +71,7 @@ decant_feature(PROTECTION decant_cli
         protect/restores/move.c protect/restores/move_edits.c protect/restores/move_in_parts.c
         protect/restores/move_warnings.c protect/restores/restore.c protect/restores/restore_changes.c
         protect/restores/restore_spec.c
-        protect/schedules/backup_now.c protect/schedules/change_schedule.c
+        protect/schedules/backup_now.c protect/schedules/backup_reads.c protect/schedules/change_schedule.c
         protect/schedules/expiring_snapshots.c protect/schedules/hold.c
         protect/schedules/kept_settings.c protect/schedules/live_option.c protect/schedules/schedule.c
         protect/schedules/publish_snapshot.c protect/schedules/schedule_options.c

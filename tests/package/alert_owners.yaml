@@ -27,6 +27,8 @@ team:
     - [{decant_backup_damaged: 1}, {decant_backup_damaged: 0}]
   DecantBackupDegraded:
     - [{decant_backup_degraded: 1}, {decant_backup_degraded: 0}]
+  DecantBackupHiddenChange:
+    - [{decant_backup_hidden_changes: 1}, {decant_backup_hidden_changes: 0}]
   DecantBackupLost:
     - [{decant_backup_lost: 1}, {decant_backup_lost: 0}]
   DecantBackupOverdue:

@@ -128,7 +128,9 @@ tests:
       - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
       - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="split"}', values: '1x90'}
       - {series: 'decant_backup_degraded{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
+      - {series: 'decant_backup_hidden_changes{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
       - {series: 'decant_backup_degraded{pod="a",namespace="shop",name="live"}', values: '1x90'}
+      - {series: 'decant_backup_hidden_changes{pod="a",namespace="shop",name="live"}', values: '1x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="good"}', values: '0x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="emptied"}', values: '0x40 2x49'}
       - {series: 'decant_backup_unreadable{pod="a",namespace="shop",name="good"}', values: '0x90'}
@@ -139,6 +141,7 @@ tests:
       - {eval_time: 35m, alertname: DecantBackupDamaged, exp_alerts: []}
       - {eval_time: 25m, alertname: DecantBackupAmbiguous, exp_alerts: []}
       - {eval_time: 25m, alertname: DecantBackupDegraded, exp_alerts: []}
+      - {eval_time: 25m, alertname: DecantBackupHiddenChange, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupLost, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupUnreadable, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantDrillOverdue, exp_alerts: []}
@@ -149,6 +152,7 @@ tests:
           - {labels: '{alertname="DecantBackupDamaged", name="bad"}', value: 1}
           - {labels: '{alertname="DecantBackupAmbiguous", name="split"}', value: 1}
           - {labels: '{alertname="DecantBackupDegraded", name="live"}', value: 1}
+          - {labels: '{alertname="DecantBackupHiddenChange", name="live"}', value: 1}
           - {labels: '{alertname="DecantBackupLost", name="emptied"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", name="rekeyed"}', value: 1}
           - {labels: '{alertname="DecantDrillOverdue", name="late"}', value: 1}
@@ -298,6 +302,7 @@ tests:
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '1x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '1x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '1x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_hidden_change"}', values: '1x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '1x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '1x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '1x70'}
@@ -318,6 +323,7 @@ tests:
           - {labels: '{alertname="DecantBackupOverdue", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupDamaged", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupDegraded", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupHiddenChange", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupAmbiguous", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupLost", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", scope="cluster"}', value: 1}
@@ -332,6 +338,7 @@ tests:
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '1x140'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '1x140'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '1x140'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_hidden_change"}', values: '1x140'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '1x140'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '1x140'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '1x140'}
@@ -344,6 +351,7 @@ tests:
       - {series: 'decant_backup_deadline_timestamp_seconds{namespace="shop",name="db"}', values: '1x66 stale'}
       - {series: 'decant_backup_damaged{namespace="shop",name="db"}', values: '1x66 stale'}
       - {series: 'decant_backup_degraded{namespace="shop",name="db"}', values: '1x66 stale'}
+      - {series: 'decant_backup_hidden_changes{namespace="shop",name="db"}', values: '1x66 stale'}
       - {series: 'decant_backup_ambiguous{namespace="shop",name="db"}', values: '1x66 stale'}
       - {series: 'decant_backup_lost{namespace="shop",name="db"}', values: '1x66 stale'}
       - {series: 'decant_backup_unreadable{namespace="shop",name="db"}', values: '1x66 stale'}
@@ -359,6 +367,7 @@ tests:
           - {labels: '{alertname="DecantBackupOverdue"}', value: 1}
           - {labels: '{alertname="DecantBackupDamaged"}', value: 1}
           - {labels: '{alertname="DecantBackupDegraded"}', value: 1}
+          - {labels: '{alertname="DecantBackupHiddenChange"}', value: 1}
           - {labels: '{alertname="DecantBackupAmbiguous"}', value: 1}
           - {labels: '{alertname="DecantBackupLost"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable"}', value: 1}
@@ -373,6 +382,7 @@ tests:
           - {labels: '{alertname="DecantBackupOverdue", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupDamaged", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupDegraded", scope="cluster"}', value: 1}
+          - {labels: '{alertname="DecantBackupHiddenChange", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupAmbiguous", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupLost", scope="cluster"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", scope="cluster"}', value: 1}
@@ -387,6 +397,7 @@ tests:
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_overdue"}', values: '0x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_damaged"}', values: '0x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_degraded"}', values: '0x70'}
+      - {series: 'decant_controller_affected_objects{pod="a",problem="backup_hidden_change"}', values: '0x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_ambiguous"}', values: '0x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_lost"}', values: '0x70'}
       - {series: 'decant_controller_affected_objects{pod="a",problem="backup_unreadable"}', values: '0x70'}

@@ -11,7 +11,7 @@ decant_library(exports CONVERSION
         reader/agent_calls.c reader/cleanup.c reader/live_volume.c reader/plan.c reader/reader_pod.c reader/route.c
         reader/snapshot_copy.c reader/stall_reports.c reader/substitute_classes.c reader/validity.c
         reader/volume.c reader/worker_pod.c
-        transfer/bucket_calls.c transfer/bucket_pods.c transfer/copy_quota.c transfer/download.c
-        transfer/failing_volumes.c transfer/object_lock.c
-        transfer/push.c transfer/push_plan.c transfer/status.c
+        transfer/bucket_calls.c transfer/bucket_pods.c transfer/capture_facts.c transfer/captures.c
+        transfer/copy_quota.c transfer/download.c transfer/failing_volumes.c transfer/object_lock.c
+        transfer/push.c transfer/push_plan.c transfer/read_reports.c transfer/status.c
     LINK decant_base decant_net decant_kube decant_rpc decant_runtime decant_shared decant_chain decant_snapshots)

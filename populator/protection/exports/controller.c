@@ -182,6 +182,53 @@ static const struct dc_metric last_copy_bytes = {
     .series_max = SCHEDULES_MAX,
 };
 
+static const struct dc_metric read_bytes = {
+    .name = "decant_backup_last_read_bytes",
+    .help = "Size of the data that a VolumeExport's last backup had to read.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+static const struct dc_metric skipped_bytes = {
+    .name = "decant_backup_last_skipped_bytes",
+    .help = "Size of the data that a VolumeExport's last backup knew to be unchanged.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+static const struct dc_metric tracking_failed = {
+    .name = "decant_backup_tracking_failed",
+    .help = "1 if a VolumeExport's last backup could not use changed block tracking.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+static const struct dc_metric hidden_changes = {
+    .name = "decant_backup_hidden_changes",
+    .help = "Changes in data that seemed unchanged, unless acknowledged.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static void measure_reads(const struct dc_ex_context *c, const json_t *export)
+{
+    const json_t *reads = dc_json_at(export, "status.lastReads");
+    const size_t hidden = json_array_size(dc_json_at(export, "status.hiddenChanges"));
+    const char *ns = dc_namespace(export), *name = dc_name(export);
+
+    if (reads || hidden > 0)
+        dc_series_set(dc_series_of(c->hidden_changes, ns, name), hidden);
+    if (!reads)
+        return;
+    dc_series_set(dc_series_of(c->read_bytes, ns, name),
+                  (uint64_t)dc_json_int(reads, "readBytes"));
+    dc_series_set(dc_series_of(c->skipped_bytes, ns, name),
+                  (uint64_t)dc_json_int(reads, "skippedBytes"));
+    dc_series_set(dc_series_of(c->tracking_failed, ns, name),
+                  dc_json_str(reads, "trackingError") != NULL);
+}
+
 static void measure_histories(const struct dc_ex_context *c, const json_t *export)
 {
     const json_t *list = dc_json_at(export, "status.snapshots");
@@ -260,10 +307,15 @@ static void measure_schedules(void *context)
     dc_family_clear(c->last_copy_bytes);
     dc_family_clear(c->unreadable);
     dc_family_clear(c->failing);
+    dc_family_clear(c->read_bytes);
+    dc_family_clear(c->skipped_bytes);
+    dc_family_clear(c->tracking_failed);
+    dc_family_clear(c->hidden_changes);
     json_array_foreach (all, i, export) {
         const bool is_on_schedule =
             dc_json_text_is(dc_json_condition(export, "Ready"), "reason", DC_EX_ON_SCHEDULE);
 
+        measure_reads(c, export);
         if (dc_json_is_deleting(export) || !dc_ex_expects_schedule(export))
             continue;
         measure_backups(c, export);
@@ -304,6 +356,10 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &ambiguous, &c->ambiguous, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_copy_bytes, &c->last_copy_bytes, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &unreadable, &c->unreadable, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &read_bytes, &c->read_bytes, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &skipped_bytes, &c->skipped_bytes, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &tracking_failed, &c->tracking_failed, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &hidden_changes, &c->hidden_changes, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;
     c->agents = dc_agents_new(rt);

@@ -28,11 +28,13 @@ struct dc_ex_context {
     const struct dc_agent_settings *settings;
     struct dc_agents *agents;
     struct dc_token_exchanges credentials;
+    unsigned n_delta_queries; /* The running queries for changed blocks. */
     /* Metrics. */
     struct dc_coverage_metrics coverage;
     struct dc_family *schedules, *last_backups, *last_captures, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
     struct dc_family *ambiguous, *degraded, *last_copy_bytes, *failing;
+    struct dc_family *read_bytes, *skipped_bytes, *tracking_failed, *hidden_changes;
 };
 
 /* Values of view->step, which identify the request that a response belongs to. */

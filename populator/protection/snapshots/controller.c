@@ -258,13 +258,19 @@ static bool has_other_phase(const json_t *old, const json_t *now)
     return !dc_json_text_is(old, "status.phase", dc_json_text_or_empty(now, "status.phase"));
 }
 
-/* A stored backup can release the last copy of a PVC, and a write error delays a stop. */
+/*
+ * A stored backup can release the last copy of a PVC, and a write error delays a stop. The other
+ * fields decide whether a snapshot is kept for changed block tracking.
+ */
 static bool export_change_is_relevant(const json_t *old, const json_t *now)
 {
     const json_t *backups = dc_json_at(now, "status.snapshots");
 
     return has_other_phase(old, now) || dc_export_is_live(now) ||
-           dc_json_at(old, "status.writeError") ||
+           dc_json_at(old, "status.writeError") || dc_json_is_deleting(now) ||
+           dc_json_at(now, "status.hiddenChanges") ||
+           !dc_json_at(old, "status.storing") != !dc_json_at(now, "status.storing") ||
+           dc_json_int(old, "spec.fullEvery") != dc_json_int(now, "spec.fullEvery") ||
            dc_json_has_condition(old, "Intact") != dc_json_has_condition(now, "Intact") ||
            (backups && !json_equal(backups, dc_json_at(old, "status.snapshots")));
 }

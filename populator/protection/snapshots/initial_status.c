@@ -17,6 +17,7 @@
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
+#include "schedules/change_tracking.h"
 #include "schedules/pvc_outcome.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
@@ -271,7 +272,8 @@ static void add_volume(json_t *status, const json_t *snapshot, const json_t *cla
     else
         (void)dc_json_append(
             status, "volumes",
-            json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
+            json_pack("{ss so* ss ss sb so}", "claimName", name, "sourceID",
+                      dc_make_source_id(claim, volume), "volumeSnapshotName",
                       dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
                       "volumeSnapshotClassName", class, "readyToUse", false, "claim",
                       dc_ws_record_claim(claim, volume)));
@@ -300,8 +302,9 @@ static void add_copied_volume(json_t *status, const json_t *snapshot, const json
                                 json_array_size(json_object_get(status, "volumes")));
 
     (void)dc_json_append(status, "volumes",
-                         json_pack("{ss ss so sO* sb so}", "claimName", dc_name(claim),
-                                   "claimUID", dc_uid(claim), "copyName", name, "restoreSize",
+                         json_pack("{ss so* ss so sO* sb so}", "claimName", dc_name(claim),
+                                   "sourceID", dc_make_source_id(claim, volume), "claimUID",
+                                   dc_uid(claim), "copyName", name, "restoreSize",
                                    dc_json_at(volume, "spec.capacity.storage"), "readyToUse",
                                    false, "claim", dc_ws_record_claim(claim, volume)));
 }

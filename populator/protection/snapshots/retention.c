@@ -138,7 +138,7 @@ const struct dc_ws_member *dc_ws_find_snapshot_to_delete(const struct dc_ws_memb
         const struct dc_ws_member *t = &taken[i];
         const bool is_beyond = t->succeeded ? !series[--succeeded].kept : ended > 0;
 
-        if (is_beyond && !dc_ws_must_keep_snapshot(taken, n, i)) {
+        if (is_beyond && !t->kept_for_export && !dc_ws_must_keep_snapshot(taken, n, i)) {
             if (!victim || victim->was_tried || !t->was_tried)
                 victim = t;
         } else if (is_beyond && dc_ws_find_last_copy(taken, n, i)) {

@@ -28,6 +28,8 @@ struct dc_ws_member {
     const char *missing;   /* A PVC that the snapshot lacks, or NULL. */
     const char *loss_text; /* Why it is degraded, or was refused because of a loss, or NULL. */
     const json_t *volumes; /* status.volumes. */
+    /* The export for which this expired snapshot is kept, or NULL; see tracking_bases.h. */
+    const char *kept_for_export;
     /* The PVCs for which a bucket keeps this snapshot's backup as the last copy, or NULL. */
     const json_t *kept_in_bucket;
     int64_t last_copy_ttl_s; /* The schedule's spec.lastCopyTTLSeconds, or 0. */

@@ -21,11 +21,12 @@
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
+#include "snapshots/tracking_bases.h"
 #include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 
 /* Values of view->step. */
-enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING };
+enum { RECORDING_BASE = DC_WS_READING_VOLUMES + 1, STARTING, REMOVING };
 
 struct schedule_state {
     struct dc_ws_check check;
@@ -487,6 +488,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     o.warning =
         is_untried && m->check.has_result && m->check.warning[0] ? m->check.warning : NULL;
+    dc_ws_keep_tracking_bases(v, taken, o.n_taken, &o.keep);
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
     if (skips_past_runs) {
@@ -501,6 +503,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         apply_plan(v, schedule, members, m, &plan, out);
     if (is_untried && plan.action == DC_WS_SCHEDULE_NO_ACTION)
         dc_ws_check_start(v, schedule, &m->check, out);
+    if (out->n_requests == 0 && dc_ws_record_tracking_bases(taken, o.n_taken, out))
+        out->step = RECORDING_BASE;
 }
 
 static void clear_memory(void *context, void *state)

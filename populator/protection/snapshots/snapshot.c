@@ -19,6 +19,7 @@
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
+#include "snapshots/tracking_bases.h"
 #include "snapshots/uncaptured_pvcs.h"
 #include "workloads/groups.h"
 #include "workloads/paused_copy.h"
@@ -648,7 +649,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
     switch (action) {
     case DC_WS_NO_ACTION:
         if (s->observed.phase != DC_WS_IN_PROGRESS)
-            dc_ws_delete_if_expired(v, s->snapshot, out);
+            dc_ws_expire_snapshot(v, s->snapshot, out);
         break;
     case DC_WS_CREATE:
     case DC_WS_DELETE:

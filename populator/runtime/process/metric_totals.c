@@ -19,6 +19,7 @@ void dc_update_metric_totals(struct dc_metrics *all, struct dc_family *totals, u
         {"backup_damaged", {"decant_backup_damaged", AT_LEAST(1)}},
         {"backup_degraded", {"decant_backup_degraded", AT_LEAST(1)}},
         {"backup_ambiguous", {"decant_backup_ambiguous", AT_LEAST(1)}},
+        {"backup_hidden_change", {"decant_backup_hidden_changes", AT_LEAST(1)}},
         {"backup_lost", {"decant_backup_lost", AT_LEAST(1)}},
         {"backup_unreadable", {"decant_backup_unreadable", AT_LEAST(1)}},
         {"drill_overdue", {"decant_backup_drill_deadline_timestamp_seconds", .most = past_s}},

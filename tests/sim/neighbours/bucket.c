@@ -41,6 +41,7 @@ struct job {
     bool needs_confirmation, awaits_confirmation;
     int64_t until_s;     /* The end of the lock, or 0. */
     const char *version; /* NULL if unknown. */
+    Decant__V1alpha1__ReadSummary reads;
     uint64_t timer, advanced_bytes;
     uint64_t lease_end; /* Of a download, or 0 for none. */
 };
@@ -328,6 +329,9 @@ static void begin_job(struct job *j, const struct sim_call *call,
         j->needs_confirmation =
             !j->chain && req->push->needs_confirmation && !sim_bucket_is.never_waits;
         j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
+        decant__v1alpha1__read_summary__init(&j->reads);
+        if (j->chain && sim_bucket_is.summarizing_reads)
+            sim_bucket_is.summarizing_reads(req->chain, &j->reads);
         return;
     }
     const char *version = sim_text("%s %s", j->id, req->serve->version);
@@ -344,6 +348,7 @@ static void answer_status(struct sim_call *call, const struct job *j)
 {
     Decant__V1alpha1__ExportStatus s = DECANT__V1ALPHA1__EXPORT_STATUS__INIT;
     Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
+    Decant__V1alpha1__ReadSummary reads = j->reads;
 
     s.export_id = cast_away_const(j->id);
     s.generation = j->generation;
@@ -360,6 +365,7 @@ static void answer_status(struct sim_call *call, const struct job *j)
         s.version = cast_away_const(j->version ? j->version : "");
         s.token_digest = cast_away_const(j->token ? j->token : "");
         s.content = &content;
+        s.read_summary = j->chain && sim_bucket_is.summarizing_reads ? &reads : NULL;
         content.left_out =
             cast_away_const(sim_bucket_is.left_out ? sim_bucket_is.left_out : "");
     }

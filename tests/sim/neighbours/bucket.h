@@ -48,6 +48,9 @@ struct sim_bucket {
     void (*removing)(const char *folder, bool done);
     /* Optional. Changes what the agent reports about a running push. */
     void (*describing_push)(Decant__V1alpha1__ExportStatus *status);
+    /* Optional. Fills in how much a backup reads, when it begins. */
+    void (*summarizing_reads)(const Decant__V1alpha1__ChainExport *chain,
+                              Decant__V1alpha1__ReadSummary *summary);
 };
 extern struct sim_bucket sim_bucket_is;
 

@@ -24,3 +24,7 @@ decant_scene_test(exports_contents decant_exports)
 decant_scene_test(exports_retention_wait decant_exports)
 decant_scene_test(exports_failing_volumes decant_exports)
 decant_scene_test(exports_backup_readers decant_exports)
+decant_scene_test(exports_captures decant_exports)
+decant_test(unit delta_query LINK decant_shared
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
+target_link_options(test_delta_query PRIVATE -Wl,--wrap=dc_rpc_async_start)

@@ -5,6 +5,7 @@
  * schedule first.
  */
 #include "cli/protect/schedules/backup_now.h"
+#include "cli/protect/schedules/backup_reads.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -292,6 +293,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         (void)dc_buf_addf(text, ". Left out of %s", left_out);
     if (all == CLI_DONE && describe_missing_pvcs(schedule, snapshot, partial, text))
         return CLI_FAILED;
+    cli_describe_backup_reads(exports, name, text);
     return all;
 }
 

@@ -29,6 +29,7 @@
 #include "exports/transfer/bucket_calls.h"
 #include "exports/transfer/copy_quota.h"
 #include "exports/transfer/object_lock.h"
+#include "exports/transfer/read_reports.h"
 #include "kube/response_status.h"
 #include "runtime/names.h"
 #include "runtime/progress_tracker.h"
@@ -608,6 +609,7 @@ static void report_stored_backups(struct dc_view *v, const json_t *export, const
     dc_ex_set_bucket_conditions(v, export, &s->sync, out);
     dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
     dc_ex_report_application(export, child, out);
+    dc_ex_report_child_reads(export, child, out);
     dc_ex_report_exceptions(v, export, child, &s->destination_test, out);
 }
 

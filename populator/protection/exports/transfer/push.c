@@ -21,6 +21,7 @@
 #include "exports/transfer/copy_quota.h"
 #include "exports/transfer/failing_volumes.h"
 #include "exports/transfer/object_lock.h"
+#include "exports/transfer/read_reports.h"
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
 
@@ -32,6 +33,7 @@ enum prefix_reservation { PREFIX_UNKNOWN, PREFIX_FOR_VOLUMES, PREFIX_FOR_MANIFES
 
 struct push_state {
     struct dc_ex_memories volumes; /* Must be the first member. */
+    struct dc_ex_captures captures;
     struct dc_ex_bucket bucket;
     /* How far ownership of the prefix is confirmed. Failures reset it. */
     enum prefix_reservation reservation;
@@ -79,7 +81,7 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
                      "completionTime", dc_time_to_json(stored_s));
 }
 
-static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
+static json_t *describe_volume(const struct dc_ex_export *x, unsigned index, json_t *reads)
 {
     const struct dc_ex_volume *volume = &x->volumes[index];
     const struct dc_ex_memory *m = volume->memory;
@@ -98,7 +100,7 @@ static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
         return dc_steal(made);
     dc_autojson json_t *to = dc_ex_volume_destination(x->object, made);
     json_t *stored = json_pack(
-        "{sO ss sI so* so*}", "url", dc_json_at(to, "s3.url"), "content",
+        "{sO* sO ss sI so* so*}", "reads", reads, "url", dc_json_at(to, "s3.url"), "content",
         m->tree ? "archive" : "kubevirt", "size", (json_int_t)m->size, "neededBytes",
         positive_integer_or_null((json_int_t)m->transfer.needed_bytes), "neededInodes",
         positive_integer_or_null((json_int_t)m->transfer.needed_inodes));
@@ -169,15 +171,16 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
     if (!x->volumes->name[0])
         return NULL;
     for (unsigned i = 0; i < x->n; i++)
-        if (json_array_append_new(volumes, describe_volume(x, i)) != 0)
+        if (json_array_append_new(
+                volumes, describe_volume(x, i, p->captures ? p->captures[i].reads : NULL)) != 0)
             return NULL;
     if (complete_s == 0)
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
-    return json_pack("{ss sI sI so* sO so* sO* so* sO* so*}", "progress", percent,
-                     "storedBytes", sum_field(volumes, "storedBytes"), "resumedBytes",
-                     sum_field(volumes, "resumedBytes"), "verifiedBytes",
+    return json_pack("{ss so* sI sI so* sO so* sO* so* sO* so*}", "progress", percent, "reads",
+                     dc_ex_sum_reads(volumes), "storedBytes", sum_field(volumes, "storedBytes"),
+                     "resumedBytes", sum_field(volumes, "resumedBytes"), "verifiedBytes",
                      positive_integer_or_null(sum_field(volumes, "verifiedBytes")), "volumes",
                      volumes, "missingVolumes", list_missing_pvcs(before, volumes, x->snapshot),
                      "manifests", complete_s > 0 ? dc_json_at(to, "s3.url") : NULL,
@@ -214,7 +217,10 @@ void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing 
     if (dc_json_str(push, "completionTime") && dc_ex_locked_until(x->object) > 0)
         (void)dc_json_put(push, "lockedUntil", dc_time_to_json(dc_ex_locked_until(x->object)));
     dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
-    if (!p->is_workload)
+    if (p->is_workload)
+        dc_ex_report_hidden_changes(x->object, dc_ex_source_name(x->object),
+                                    json_object_get(out->status, "push"), out);
+    else
         report_volume_losses(x->object, out->status);
 }
 
@@ -255,7 +261,7 @@ void dc_ex_push_request(const json_t *destination, bool chain,
 }
 
 static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-                           const struct push_state *s, struct dc_outcome *out)
+                           struct push_state *s, struct dc_outcome *out)
 {
     const struct dc_ex_context *c = x->view->context;
     const struct dc_server_settings plain = {
@@ -265,6 +271,7 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     const bool chain = dc_ex_stores_workload(x->object);
     dc_autojson json_t *index = chain ? dc_ex_index_destination(x->object, volume->name) : NULL;
     Decant__V1alpha1__ObjectLock lock;
+    struct dc_ex_capture_message capture;
     struct dc_ex_push_request r;
 
     if (chain && !index) {
@@ -274,6 +281,7 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     }
     dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain,
                        &s->bucket.credentials, &plain, &r);
+    r.chain.capture = dc_ex_seal_capture(&s->captures.all[volume - x->volumes], &capture);
     if (volume->live_uid) {
         r.request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN;
         r.request.live_chain = &r.chain;
@@ -383,6 +391,7 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
 {
     Decant__V1alpha1__ExportStatus status;
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
+    struct dc_ex_capture *capture = &s->captures.all[s->volumes.turn];
 
     if (!dc_ex_handle_start_response(v, &s->volumes, false, &status, out))
         return;
@@ -398,6 +407,8 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
         return;
     }
     dc_ex_record_transfer(m, &status, dc_ex_now(v));
+    json_decref(capture->reads);
+    capture->reads = dc_ex_describe_reads(&status, capture->driver, capture->obstacle);
     /* After a failure, reload the credentials and check again who owns the prefix. */
     if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
         s->bucket.has_credentials = false;
@@ -695,12 +706,14 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
         return;
     dc_ex_observe(v, export, &s->volumes, &x);
 
-    const struct dc_ex_pushing pushing = observe_pushing(&x, s);
+    struct dc_ex_pushing pushing = observe_pushing(&x, s);
     /* A skipped volume cannot store the manifests, because its agent may never release it. */
     for (unsigned i = 0, first = 0; i < x.n; i++) {
         first += i == first && x.volumes[i].observed.is_skipped;
         dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == first, &x.volumes[i].plan);
     }
+    dc_ex_prepare_captures(&x, &s->captures, out);
+    pushing.captures = s->captures.all;
     dc_ex_explain_delays(&x);
     if (pushing.is_workload)
         dc_ex_handle_failing_volumes(&x, &pushing);
@@ -710,6 +723,13 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
     struct dc_ex_volume *volume = dc_ex_pick_next_volume(&x, out);
     if (volume)
         apply_action(&x, volume, s, out);
+}
+
+static void start_queries(void *context, const json_t *export, void *state)
+{
+    (void)export;
+    dc_ex_start_delta_queries(context, dc_work_key(state),
+                              &((struct push_state *)state)->captures);
 }
 
 static bool is_push(const struct dc_runtime_config *config, const json_t *export)
@@ -725,6 +745,7 @@ static void clear_state(void *context, void *state)
 
     (void)context;
     dc_ex_memories_done(&s->volumes);
+    dc_ex_captures_done(&s->captures);
     dc_ex_application_done(&s->application);
     dc_credentials_done(&s->bucket.credentials);
 }
@@ -736,4 +757,5 @@ const struct dc_reconciler dc_ex_push_reconciler = {
     .state_size = sizeof(struct push_state),
     .clear = clear_state,
     .reconcile = reconcile_push,
+    .act = start_queries,
 };

@@ -10,6 +10,7 @@
  */
 #pragma once
 #include "exports/reader/volume.h"
+#include "exports/transfer/captures.h"
 #include "shared/source_spec/source_spec.h"
 
 /* State shared by all volumes of a push. Times are Unix seconds. */
@@ -37,6 +38,7 @@ struct dc_ex_pushing {
     bool has_copy;       /* One of the export's temporary PVCs exists, or is being deleted. */
     /* A temporary PVC of another export or of a drill, or NULL. */
     const char *quota_holder;
+    const struct dc_ex_capture *captures; /* One for each volume, or NULL. */
 };
 
 /*
