@@ -236,10 +236,19 @@ static int open_store(struct dc_bucket_push *p, struct dc_err *err)
     return 0;
 }
 
+static void report_listed_files(void *arg, uint64_t files)
+{
+    struct dc_bucket_push *p = arg;
+
+    p->result.progress.listed_files = files;
+    dc_push_report_progress(p);
+}
+
 static int open_source(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
-    const struct dc_export_cancel_hook watch = {.stopped = dc_push_is_stopped, .arg = p};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = dc_push_is_stopped, .on_listed = report_listed_files, .arg = p};
     const struct dc_tree_opener opener = {.spill_dir = s->spill_dir,
                                           .hints = dc_skipping_get_hints(&p->skipping),
                                           .remote = s->remote};
@@ -252,6 +261,7 @@ static int open_source(struct dc_bucket_push *p, struct dc_err *err)
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tree;
     p->result.content = p->file.disk.disk.content;
+    dc_push_report_progress(p);
     return s->to.key ? begin_encryption(p, err) : 0;
 }
 

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "archive/entry_path.h"
+#include "archive/listing_progress.h"
 #include "archive/sorter.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
@@ -49,6 +50,7 @@ struct walk {
     struct spool_window window;
     char window_bytes[16 * WALK_NAME_SIZE];
     struct read_ahead *ahead;
+    struct listing_progress progress;
     struct sorter sorter;
     char last_sorted_name[WALK_NAME_SIZE];
     struct level levels[WALK_DEPTH_MAX];
@@ -72,7 +74,7 @@ static int check_cancelled(const struct walk *w, struct dc_err *err)
 /* --- Reading a directory --- */
 
 /* Sets *ret to the next name, or to NULL at the end. */
-static int read_name(const struct walk *w, DIR *dir, const char **ret, struct dc_err *err)
+static int read_name(struct walk *w, DIR *dir, const char **ret, struct dc_err *err)
 {
     const struct dirent *d;
 
@@ -87,6 +89,8 @@ static int read_name(const struct walk *w, DIR *dir, const char **ret, struct dc
     }
     if (!d && errno != 0)
         return dc_fail(err, DC_REMOTE, errno, "read the directory");
+    if (d)
+        listing_progress_add_step(&w->progress);
     *ret = d ? d->d_name : NULL;
     return 0;
 }
@@ -316,6 +320,7 @@ static int visit_next_name(struct walk *w, struct dc_err *err)
         leave_directory(w);
         return rc;
     }
+    listing_progress_add_step(&w->progress);
     if (w->depth == 1 && is_skipped_at_top(w, name))
         return 0;
     const size_t size = strlen(name) + 1;
@@ -381,6 +386,7 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     w->spec = spec;
+    w->progress.watch = spec->watch;
     w->root = *spec->root;
     w->root.crosses_mounts = true;
     w->unsorted_names = spool_in_spill_dir(spec->spill_dir);
@@ -395,6 +401,7 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
     w->ahead = read_ahead_new(&w->root, spec->reads_ahead);
     const int rc = visit_all(w, err);
     read_ahead_free_at(&w->ahead);
+    listing_progress_report(&w->progress);
     if (rc != 0 && err->kind != DC_CANCELLED)
         (void)dc_wrap(err, "%s", entry_path_show(w->path, show));
     while (w->depth > 0)

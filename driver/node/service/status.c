@@ -138,6 +138,7 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->size = now->size;
     ret->needed_bytes = now->needed_bytes;
     ret->needed_inodes = now->needed_inodes;
+    ret->listed_files = p->now.listed_files;
     if (now->has_read_summary)
         ret->read_summary = describe_read_summary(&now->read_summary, &p->read_summary);
     ret->read_bytes = now->read;
@@ -210,6 +211,7 @@ static bool describe_fill(struct message_storage *p, Decant__V1alpha1__FillStatu
     ret->pulled_bytes = now->pulled;
     ret->durable_bytes = now->durable;
     ret->verified_bytes = now->verified;
+    ret->listed_files = p->now.listed_files;
     ret->total_files = now->files;
     ret->written_files = now->files_done;
     ret->unverified_files = now->files_unverified;

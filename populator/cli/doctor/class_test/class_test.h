@@ -61,6 +61,8 @@ struct class_test {
     const char *image_file_role;
     /* The PV of the failed first attempt in the "start-over" check. */
     json_t *discarded;
+    /* The ranges that the controller has reported in the "changed-blocks" check. */
+    json_t *changed_ranges;
     /* The kinds of file metadata that the storage itself does not keep. */
     char unsupported_metadata[128];
     char node[256]; /* The node on which the first test pod ran. */
@@ -104,6 +106,10 @@ struct class_test_check {
  * share storage.
  */
 const struct class_test_check *class_test_get_checks(void);
+
+/* --- changed_blocks.c --- */
+
+int class_test_check_changed_blocks(struct class_test *p, struct dc_err *err);
 
 /* --- driver_snapshots.c --- */
 
@@ -161,6 +167,8 @@ int class_test_get_object(struct class_test *p, enum dc_kube_kind kind, const ch
                           const char *name, json_t **ret, struct dc_err *err);
 /* The PV that the PVC is bound to. */
 int class_test_get_pv(struct class_test *p, const char *role, json_t **ret, struct dc_err *err);
+/* Fails with DC_UNSUPPORTED if Decant is installed without exports. */
+int class_test_require_exports(struct class_test *p, struct dc_err *err);
 /*
  * Create an object, and record it for cleanup. Takes ownership of `body`, the manifest without
  * its kind and name.

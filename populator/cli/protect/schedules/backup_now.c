@@ -5,6 +5,7 @@
  * schedule first.
  */
 #include "cli/protect/schedules/backup_now.h"
+#include "cli/protect/schedules/backup_reads.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -292,6 +293,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         (void)dc_buf_addf(text, ". Left out of %s", left_out);
     if (all == CLI_DONE && describe_missing_pvcs(schedule, snapshot, partial, text))
         return CLI_FAILED;
+    cli_describe_backup_reads(exports, name, text);
     return all;
 }
 
@@ -478,9 +480,12 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
             return;
     dc_buf_free(state);
     const uint64_t stored = (uint64_t)dc_json_int(upload, "status.push.storedBytes");
+    const uint64_t listed = (uint64_t)dc_json_int(upload, "status.push.listedFiles");
 
     if (stored >= DC_MIB)
         cli_describe_transfer(r->session, stored, estimate_stored_size(upload), state);
+    else if (listed > 0 && dc_json_text_is(upload, "status.push.progress", "0%"))
+        cli_describe_listing(listed, state);
     else
         cli_describe_step(state, is_taken ? "storing the backup"
                                  : step[0]
