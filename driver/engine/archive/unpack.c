@@ -259,6 +259,13 @@ static int set_size(int fd, uint64_t size, struct dc_err *err)
                    "set its size to %llu bytes", (unsigned long long)size);
 }
 
+/* An archive may store less than a file's size without describing a hole. */
+static int complete_size(const struct unpack *u, int fd, uint64_t stored, uint64_t size,
+                         struct dc_err *err)
+{
+    return stored < size && !needs_size_first(u, size) ? set_size(fd, size, err) : 0;
+}
+
 /* Writes each data extent at its offset, leaving holes in between. */
 static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
 {
@@ -297,7 +304,7 @@ static int write_content(struct unpack *u, int fd, uint64_t size, struct dc_err 
     }
     if (rc != ARCHIVE_EOF)
         return reader_fail(u, err);
-    if (stored < size && !needs_size_first(u, size) && set_size(fd, size, err) != 0)
+    if (complete_size(u, fd, stored, size, err) != 0)
         return -1;
     return checker ? checker->end_data(checker->arg, err) : 0;
 }

@@ -222,8 +222,11 @@ ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XAT
 {
     _Static_assert(XATTR_LIST_MAX == XATTR_SIZE_MAX, "lists and values have the same limit");
     const ssize_t len = read_up_to(dir, file, name, ret, DC_KIB);
+    /* A FUSE server may report the lack of room differently, or cut the value. */
+    const bool may_be_longer =
+        len < 0 ? errno == ERANGE || errno == E2BIG : len == (ssize_t)DC_KIB;
 
-    return len < 0 && errno == ERANGE ? read_up_to(dir, file, name, ret, XATTR_SIZE_MAX) : len;
+    return may_be_longer ? read_up_to(dir, file, name, ret, XATTR_SIZE_MAX) : len;
 }
 
 ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,

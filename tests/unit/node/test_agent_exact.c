@@ -77,6 +77,9 @@ TEST(summary_notices_each_change)
     if (geteuid() == 0 && setxattr("deep", "user.colour", "red", 3, 0) == 0) {
         expect_change(&last, DC_TREE_ATTRIBUTES, 0);
         expect_change(&last, DC_TREE_ATTRIBUTES, setxattr("deep", "user.colour", "tan", 3, 0));
+        expect_change(&last, DC_TREE_ATTRIBUTES, setxattr("sparse", "user.a", data, 2000, 0));
+        data[1999] = 'z';
+        expect_change(&last, DC_TREE_ATTRIBUTES, setxattr("sparse", "user.a", data, 2000, 0));
         expect_change(&last, DC_TREE_OWNERS, lchown("soft", 1, 0));
         expect_change(&last, DC_TREE_OWNERS, lchown("soft", 1, 1));
     } else {

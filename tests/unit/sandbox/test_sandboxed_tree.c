@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
+#include "archive/member_list.h"
+#include "archive/plain_files.h"
 #include "archive/spool.h"
 #include "base/num.h"
 #include "base/system/files.h"
@@ -67,7 +69,7 @@ struct spool __wrap_spool_in_spill_dir(const char *spill_dir)
     struct spool s = __real_spool_in_spill_dir(spill_dir);
 
     s.buffer_bytes = 1;
-    s.tail.max = 40;
+    s.tail.max = sizeof(struct member);
     return s;
 }
 
@@ -75,6 +77,18 @@ int __wrap_dc_file_create_spill(const char *spill_dir, const void *owner)
 {
     spills += spill_dir == options.spill_dir;
     return __real_dc_file_create_spill(spill_dir, owner);
+}
+
+static _Atomic unsigned plain_files;
+
+__typeof__(plain_files_find) __real_plain_files_find, __wrap_plain_files_find;
+
+/* The fixture's files count as old enough for a batch. */
+void __wrap_plain_files_find(struct tree *t, int64_t now_s, struct dc_file_batch *batch)
+{
+    __real_plain_files_find(t, now_s + PLAIN_FILE_MIN_AGE_S + 2, batch);
+    for (size_t i = 0; i < DC_LEN(batch->keys); i++)
+        plain_files += batch->keys[i] != 0;
 }
 
 /* --- The fixture --- */
@@ -245,7 +259,9 @@ TEST_WITH(sandboxed_packer_gives_the_same_bytes, set_up, tear_down)
 
     (void)add_what_root_can();
     assert_int_equal(pack_volume(NULL, SIZE_MAX, &own, &err), 0);
+    plain_files = 0;
     assert_int_equal(pack_volume(&confined, SIZE_MAX, &other, &err), 0);
+    assert_true(plain_files >= 3); /* The two links and the FIFO. */
     assert_true(child != 0 && own.len > FILE_BYTES && own.len == other.len);
     assert_int_equal(memcmp(own.data, other.data, own.len), 0);
     assert_int_equal(pack_volume(&confined, 1, &part, &err), 0);

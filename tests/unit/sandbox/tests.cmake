@@ -11,7 +11,7 @@ endforeach()
 decant_test(unit sandboxed_tree SOURCES tree_faults.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_sandbox sandboxed_child)
 target_link_options(test_sandboxed_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,--wrap=dc_tree_file_read -Wl,--wrap=dc_tree_cuts_make
     -Wl,--wrap=dc_pack_write -Wl,--wrap=sandbox_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll
-    -Wl,--wrap=spool_in_spill_dir -Wl,--wrap=dc_file_create_spill)
+    -Wl,--wrap=plain_files_find -Wl,--wrap=spool_in_spill_dir -Wl,--wrap=dc_file_create_spill)
 
 # Their children make forbidden calls on purpose, and check the errors.
 set_tests_properties(unit/sandbox unit/shared_child unit/idle_child unit/sandboxed_tree PROPERTIES ENVIRONMENT DECANT_STRICT_FILTER=)
