@@ -11,8 +11,10 @@ int dc_memory_grow(struct dc_memory_charge *part, uint64_t bytes, struct dc_err 
     struct dc_memory_account *account = part->account;
     char text[DC_SIZE_TEXT];
 
-    if (!account || bytes <= part->bytes)
+    if (!account || bytes <= part->bytes) {
+        part->bytes = DC_MAX(part->bytes, bytes);
         return 0;
+    }
     const uint64_t more = bytes - part->bytes;
     const uint64_t all = atomic_fetch_add(&account->used, more) + more;
     if (account->may_use(account, all)) {

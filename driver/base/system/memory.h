@@ -21,8 +21,8 @@ struct dc_memory_account {
 };
 
 /*
- * The memory that one component has reserved from an account. A NULL account disables
- * accounting.
+ * The memory that one component has reserved from an account. A NULL account grants
+ * every request.
  */
 struct dc_memory_charge {
     struct dc_memory_account *account;

@@ -296,7 +296,7 @@ static uint64_t get_window_share(const struct dc_parallel_ranges *a)
 static uint64_t get_memory_limit(const struct source_parts *p)
 {
     const struct dc_parallel_ranges *a = p->shared;
-    const uint64_t used = a->account->used;
+    const uint64_t used = a->account ? a->account->used : 0;
     const uint64_t unused =
         p->was_refused_memory ? 0 : a->account_limit - DC_MIN(used, a->account_limit);
 

@@ -38,7 +38,7 @@ struct dc_parallel_ranges {
     uint64_t window_bytes;      /* Maximum bytes buffered for parts that arrive out of order. */
     /*
      * Parts may allocate from `account` only while its total usage stays within
-     * `account_limit`.
+     * `account_limit`. It may be NULL.
      */
     struct dc_memory_account *account;
     uint64_t account_limit;
