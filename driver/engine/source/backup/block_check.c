@@ -14,7 +14,9 @@
 struct block_check {
     struct chain_cursor cursor;
     struct chain_run run; /* `run.plain` is the part that has not been delivered yet. */
-    struct dc_age_reader *decryptor; /* Decrypts the current run. NULL for a plain one. */
+    struct dc_age_reader *decryptor;    /* Decrypts the stored range of the current run. */
+    uint64_t decrypted_end;             /* The offset of the decryptor's next byte. */
+    uint8_t *chunks[CHAIN_KEPT_CHUNKS]; /* The plaintext of `cursor.kept`. */
     struct dc_digest *digest;
     size_t block;         /* The plain block that is being hashed. */
     uint64_t block_bytes; /* Its bytes so far. */
@@ -71,23 +73,82 @@ static int copy_plain(struct block_check *c, struct dc_codec_io *io, struct dc_e
     return 0;
 }
 
+static void copy_from_chunk(struct block_check *c, const uint8_t *chunk, uint64_t end,
+                            struct dc_codec_io *io)
+{
+    const size_t len = (size_t)DC_MIN(end - c->run.plain.at, (uint64_t)io->out_left);
+
+    memcpy(io->out, chunk + c->run.plain.at % DC_AGE_CHUNK, len);
+    io->out += len;
+    io->out_left -= len;
+    c->run.plain.at += len;
+}
+
+/* Decrypts up to `cap` bytes into `to`, and consumes the input of `io`. */
+static int decrypt_into(struct block_check *c, uint8_t *to, size_t cap, struct dc_codec_io *io,
+                        struct dc_err *err)
+{
+    struct dc_codec_io part = {.in = io->in, .in_left = io->in_left, .out_left = cap};
+
+    part.out = to;
+    const int rc = source_decrypt_step(c->decryptor, &part, err);
+    io->in = part.in;
+    io->in_left = part.in_left;
+    c->decrypted_end += cap - part.out_left;
+    return rc;
+}
+
+/* A run begins in the kept chunk, if that has its start. Its last chunk then replaces that. */
 static int decrypt(struct block_check *c, struct dc_codec_io *io, struct dc_err *err)
 {
-    const size_t before = io->out_left;
-    const int rc = source_decrypt_step(c->decryptor, io, err);
+    const unsigned slot = c->run.object % CHAIN_KEPT_CHUNKS;
+    const struct dc_age_range last = c->cursor.kept[slot].plain;
+    const uint64_t at = c->run.plain.at;
 
-    c->run.plain.at += before - io->out_left;
-    return rc;
+    if (at < c->run.kept_end) {
+        copy_from_chunk(c, c->chunks[slot], c->run.kept_end, io);
+        return 0;
+    }
+    if (at < last.at) {
+        if (decrypt_into(c, io->out, (size_t)DC_MIN(last.at - at, (uint64_t)io->out_left), io,
+                         err) != 0)
+            return -1;
+        io->out += c->decrypted_end - at;
+        io->out_left -= (size_t)(c->decrypted_end - at);
+        c->run.plain.at = c->decrypted_end;
+        return 0;
+    }
+    if (c->decrypted_end < last.end &&
+        decrypt_into(c, c->chunks[slot] + (c->decrypted_end - last.at),
+                     (size_t)(last.end - c->decrypted_end), io, err) != 0)
+        return -1;
+    if (c->decrypted_end == last.end)
+        copy_from_chunk(c, c->chunks[slot], c->run.plain.end, io);
+    return 0;
+}
+
+static bool is_encrypted(const struct block_check *c)
+{
+    return c->cursor.index->objects[c->run.object].payload.start > 0;
 }
 
 static int begin_decrypting(struct block_check *c, struct dc_err *err)
 {
     const struct dc_chain_object *o = &c->cursor.index->objects[c->run.object];
+    const unsigned slot = c->run.object % CHAIN_KEPT_CHUNKS;
+    const struct dc_age_range last = c->cursor.kept[slot].plain;
 
+    if (!is_encrypted(c) || c->run.kept_end == c->run.plain.end)
+        return 0;
+    if (!c->chunks[slot])
+        c->chunks[slot] = malloc(DC_AGE_CHUNK);
+    if (!c->chunks[slot])
+        return dc_fail(err, DC_NO_MEMORY, 0, "decryption");
     dc_age_reader_free(dc_steal(c->decryptor));
-    return o->payload.start == 0 ? 0
-                                 : dc_age_reader_new_range(&o->payload, o->size, c->run.plain,
-                                                           &c->decryptor, err);
+    c->decrypted_end = DC_MIN(c->run.kept_end, last.at);
+    return dc_age_reader_new_range(&o->payload, o->size,
+                                   (struct dc_age_range){c->decrypted_end, last.end},
+                                   &c->decryptor, err);
 }
 
 static enum dc_codec_status check_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
@@ -101,7 +162,7 @@ static enum dc_codec_status check_step(void *codec, struct dc_codec_io *io, stru
         if (has_ended && !chain_take_run(&c->cursor, &c->run))
             return DC_CODEC_BETWEEN;
         if ((has_ended && begin_decrypting(c, err) != 0) ||
-            (c->decryptor ? decrypt : copy_plain)(c, io, err) != 0) {
+            (is_encrypted(c) ? decrypt : copy_plain)(c, io, err) != 0) {
             (void)chain_fail_object(c->cursor.index, c->run.object, err);
             return DC_CODEC_FAIL;
         }
@@ -116,6 +177,8 @@ static void check_close(void *codec)
     if (!c)
         return;
     dc_age_reader_free(c->decryptor);
+    for (size_t i = 0; i < DC_LEN(c->chunks); i++)
+        free(c->chunks[i]);
     dc_digest_free(c->digest);
     free(c);
 }

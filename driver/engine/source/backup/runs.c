@@ -8,6 +8,25 @@
 #include "decant/cleanup.h"
 #include "location/source_kinds.h"
 
+static void choose_chunks(struct chain_cursor *c, struct chain_run *run)
+{
+    const struct dc_chain_object *o = &c->index->objects[run->object];
+    struct chain_kept_chunk *kept = &c->kept[run->object % CHAIN_KEPT_CHUNKS];
+    const struct dc_age_range plain = run->plain;
+
+    if (kept->object == run->object && kept->plain.at <= plain.at && plain.at < kept->plain.end)
+        run->kept_end = DC_MIN(kept->plain.end, plain.end);
+    run->stored = (struct dc_age_range){0};
+    if (run->kept_end == plain.end)
+        return;
+    run->stored = dc_age_ciphertext_range(&o->payload, o->size,
+                                          (struct dc_age_range){run->kept_end, plain.end});
+    kept->object = run->object;
+    kept->plain.at = dc_align_down(plain.end - 1, DC_AGE_CHUNK);
+    kept->plain.end =
+        DC_MIN(kept->plain.at + DC_AGE_CHUNK, dc_age_plain_size(o->payload.start, o->size));
+}
+
 bool chain_take_run(struct chain_cursor *c, struct chain_run *ret)
 {
     const struct dc_chain_index *x = c->index;
@@ -25,8 +44,9 @@ bool chain_take_run(struct chain_cursor *c, struct chain_run *ret)
     c->left -= len;
     ret->object = first->object;
     ret->plain = ret->stored = (struct dc_age_range){first->off, first->off + len};
+    ret->kept_end = first->off;
     if (object->payload.start > 0)
-        ret->stored = dc_age_ciphertext_range(&object->payload, object->size, ret->plain);
+        choose_chunks(c, ret);
     return true;
 }
 

@@ -21,17 +21,33 @@ struct chain_access {
     bool has_ranges;               /* The server of the index offers ranges. */
 };
 
+/*
+ * Small blocks share an encrypted chunk, and blocks of other objects come between them. The
+ * last chunk of a run is therefore kept for the object's next run, in one of this many slots.
+ */
+enum { CHAIN_KEPT_CHUNKS = 32 };
+
 /* The blocks that remain to be read. Advance a copy with chain_take_run(). */
 struct chain_cursor {
     const struct dc_chain_index *index;
     size_t block;
     uint64_t left; /* Limit on the remaining plaintext, or UINT64_MAX. */
+    /* Indexed by the object's number modulo their count. `plain` is empty in an unused slot. */
+    struct chain_kept_chunk {
+        unsigned object;
+        struct dc_age_range plain;
+    } kept[CHAIN_KEPT_CHUNKS];
 };
 
 struct chain_run {
     unsigned object;
     struct dc_age_range plain;
-    /* The range to download, which consists of whole chunks if the object is encrypted. */
+    /* The bytes of `plain` before this offset are in the chunk that an earlier run has kept. */
+    uint64_t kept_end;
+    /*
+     * The range to download. If the object is encrypted, it consists of whole chunks, and is
+     * empty if the kept chunk contains the whole run.
+     */
     struct dc_age_range stored;
 };
 

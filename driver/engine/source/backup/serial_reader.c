@@ -28,14 +28,16 @@ static void close_object(struct serial_reader *r)
 /* Returns false at the end of the chain. */
 static bool find_unread_run(struct serial_reader *r)
 {
-    const unsigned before = r->run.object;
+    while (r->run.stored.at == r->run.stored.end) {
+        const unsigned before = r->run.object;
+        const bool has_run = chain_take_run(&r->cursor, &r->run);
 
-    if (r->run.stored.at < r->run.stored.end)
-        return true;
-    const bool has_run = chain_take_run(&r->cursor, &r->run);
-    if (!has_run || r->run.object != before)
-        close_object(r);
-    return has_run;
+        if (!has_run || r->run.object != before)
+            close_object(r);
+        if (!has_run)
+            return false;
+    }
+    return true;
 }
 
 static int request_range(struct serial_reader *r, struct dc_err *err)
