@@ -14,20 +14,23 @@
 
 #define BLOCK_MAX    (512 * DC_MIB)
 #define TAR_MAGIC_AT 257
+/* A request takes along the object's next blocks. All objects share the memory for that. */
+#define REQUEST_MAX  (8 * DC_MIB)
+#define REQUESTS_MAX (64 * DC_MIB)
+#define GAP_MAX      (128 * DC_KIB)
+#define BLOCKS_AHEAD ((size_t)16 * 1024)
 
 /* --- Reading and verifying blocks --- */
 
 struct reading {
     struct dc_call_range range;
     struct dc_chain_parser parser; /* Used when reading the index. */
-    struct dc_age_reader *reader;  /* Used when reading an encrypted block. */
-    struct dc_buf *block;
+    struct dc_buf *bytes;          /* Used when reading an object. */
 };
 
 static void end_reading(struct reading *r)
 {
     dc_chain_parser_done(&r->parser);
-    dc_age_reader_free(r->reader);
 }
 
 static int append_to_block(void *block, const void *data, size_t len, struct dc_err *err)
@@ -41,11 +44,8 @@ static int on_range_data(struct dc_call_range *range, const void *data, size_t l
 {
     struct reading *r = dc_container_of(range, struct reading, range);
 
-    if (!r->block)
-        return dc_chain_parse(&r->parser, data, len, err);
-    if (r->reader && len > 0)
-        return dc_age_reader_feed(r->reader, data, len, append_to_block, r->block, err);
-    return append_to_block(r->block, data, len, err);
+    return r->bytes ? append_to_block(r->bytes, data, len, err)
+                    : dc_chain_parse(&r->parser, data, len, err);
 }
 
 static int check_block(const struct dc_buf *is, const struct dc_chain_block *wanted,
@@ -62,30 +62,100 @@ static int check_block(const struct dc_buf *is, const struct dc_chain_block *wan
                : dc_fail(err, DC_CORRUPT, 0, "another checksum");
 }
 
+static bool is_damage(const struct dc_err *err)
+{
+    return err->kind == DC_CORRUPT || err->kind == DC_NOT_FOUND || err->kind == DC_CHANGED ||
+           dc_err_http_status(err) == 416; /* The object is truncated. */
+}
+
+static struct dc_age_range get_stored_range(const struct dc_chain_index *x,
+                                            const struct dc_chain_block *b)
+{
+    const struct dc_chain_object *o = &x->objects[b->object];
+    const struct dc_age_range plain = {b->off, b->off + b->len};
+
+    return o->payload.start > 0 ? dc_age_ciphertext_range(&o->payload, o->size, plain) : plain;
+}
+
+/* Extend a range of an object over the blocks that are needed soon and lie close behind it. */
+static struct dc_age_range extend_range(const struct backups_salvage *s, unsigned object,
+                                        struct dc_age_range range)
+{
+    const struct dc_chain_index *x = &s->index;
+    const uint64_t limit = range.at + DC_MIN(REQUEST_MAX, REQUESTS_MAX / x->n_objects);
+
+    for (size_t i = s->next; i < DC_MIN(x->n_blocks, s->next + BLOCKS_AHEAD); i++) {
+        if (x->blocks[i].object != object)
+            continue;
+        const struct dc_age_range more = get_stored_range(x, &x->blocks[i]);
+        if (more.at <= range.end + GAP_MAX && more.end <= limit)
+            range.end = DC_MAX(range.end, more.end);
+    }
+    return range;
+}
+
+static int download_range(struct backups_salvage *s, unsigned object, struct dc_age_range range,
+                          struct dc_err *err)
+{
+    struct backups_salvage_range *to = &s->ranges[object];
+    struct reading r = {.range = {.at = range.at, .end = range.end, .take = on_range_data},
+                        .bytes = &to->bytes};
+    const char *name = s->index.objects[object].reference;
+    const struct dc_store_prefix there =
+        dc_chain_is_name(name) ? s->prefix
+                               : dc_prefix_locate(&s->prefix, name + strlen("../"), &name);
+
+    dc_buf_free(&to->bytes);
+    to->bytes = DC_BUF(BLOCK_MAX);
+    to->at = range.at;
+    if (dc_prefix_read_range(&there, name, NULL, &r.range, err) == 0)
+        return 0;
+    to->state = err->kind == DC_NOT_FOUND ? BACKUPS_OBJECT_MISSING : BACKUPS_OBJECT_SHORT;
+    return -1;
+}
+
+static bool has_range(const struct backups_salvage_range *r, struct dc_age_range wanted)
+{
+    return r->at <= wanted.at && wanted.end <= r->at + r->bytes.len;
+}
+
+static int load_range(struct backups_salvage *s, unsigned object, struct dc_age_range wanted,
+                      struct dc_err *err)
+{
+    const struct backups_salvage_range *r = &s->ranges[object];
+
+    if (!has_range(r, wanted) && r->state == BACKUPS_OBJECT_READABLE &&
+        download_range(s, object, extend_range(s, object, wanted), err) != 0 && !is_damage(err))
+        return -1;
+    dc_err_clear(err);
+    if (!has_range(r, wanted) && r->state == BACKUPS_OBJECT_SHORT &&
+        download_range(s, object, wanted, err) != 0)
+        return -1;
+    return has_range(r, wanted) ? 0 : dc_fail(err, DC_CORRUPT, 0, "it is missing or too short");
+}
+
 static int load_block(struct backups_salvage *s, const struct dc_chain_block *b,
                       struct dc_err *err)
 {
     const struct dc_chain_object *o = &s->index.objects[b->object];
-    const struct dc_age_range plain = {b->off, b->off + b->len};
-    const bool is_sealed = o->payload.start > 0;
-    const struct dc_age_range stored =
-        is_sealed ? dc_age_ciphertext_range(&o->payload, o->size, plain) : plain;
-    DC_AUTO(end_reading)
-    struct reading r = {.range = {.at = stored.at, .end = stored.end, .take = on_range_data},
-                        .block = &s->block};
-    const char *name = o->reference;
-    const struct dc_store_prefix there =
-        dc_chain_is_name(name)
-            ? s->prefix
-            : dc_prefix_locate(&s->prefix, o->reference + strlen("../"), &name);
+    const struct dc_age_range stored = get_stored_range(&s->index, b);
+    const struct backups_salvage_range *r = &s->ranges[b->object];
+    const size_t len = (size_t)(stored.end - stored.at);
+    struct dc_age_reader *reader;
 
-    if ((is_sealed &&
-         dc_age_reader_new_range(&o->payload, o->size, plain, &r.reader, err) != 0) ||
-        dc_prefix_read_range(&there, name, NULL, &r.range, err) != 0)
+    if (load_range(s, b->object, stored, err) != 0)
         return -1;
-    if (s->block.len != b->len)
-        return dc_fail(err, DC_CORRUPT, 0, "it ends too early");
-    return is_sealed ? 0 : check_block(&s->block, b, err);
+    const char *data = r->bytes.data + (stored.at - r->at);
+    if (o->payload.start == 0)
+        return append_to_block(&s->block, data, len, err) == 0 ? check_block(&s->block, b, err)
+                                                               : -1;
+    if (dc_age_reader_new_range(&o->payload, o->size,
+                                (struct dc_age_range){b->off, b->off + b->len}, &reader,
+                                err) != 0)
+        return -1;
+    const int rc = dc_age_reader_feed(reader, data, len, append_to_block, &s->block, err);
+    dc_age_reader_free(reader);
+    return rc;
 }
 
 /*
@@ -96,8 +166,7 @@ static int load_next_block(struct backups_salvage *s, struct dc_err *err)
     s->used = s->block.len = 0;
     if (s->next == s->index.n_blocks || load_block(s, &s->index.blocks[s->next++], err) == 0)
         return 0;
-    if (err->kind != DC_CORRUPT && err->kind != DC_NOT_FOUND && err->kind != DC_CHANGED &&
-        dc_err_http_status(err) != 416 /* The object is truncated. */)
+    if (!is_damage(err))
         return -1;
     dc_err_clear(err);
     s->block.len = 0;
@@ -220,5 +289,7 @@ void backups_salvage_close(struct backups_salvage *s)
 {
     backups_volume_close(&s->run);
     dc_chain_index_done(&s->index);
+    for (size_t i = 0; i < DC_LEN(s->ranges); i++)
+        dc_buf_free(&s->ranges[i].bytes);
     dc_buf_free(&s->block);
 }

@@ -20,6 +20,13 @@ struct backups_salvage {
     struct dc_store_prefix prefix;
     struct dc_chain_index index;
     size_t next, lost; /* Index of the next block, and number of damaged blocks so far. */
+    /* For each object, the stored bytes from `at` that its last request has returned. */
+    struct backups_salvage_range {
+        uint64_t at;
+        struct dc_buf bytes;
+        /* A request has failed: the object is missing, or may be truncated. */
+        enum { BACKUPS_OBJECT_READABLE, BACKUPS_OBJECT_SHORT, BACKUPS_OBJECT_MISSING } state;
+    } ranges[DC_CHAIN_OBJECTS_MAX];
     struct dc_buf block;
     size_t used;  /* Bytes of `block` already consumed. */
     uint64_t off; /* Offset within the current run of intact blocks. */
