@@ -76,7 +76,7 @@ int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, stru
     struct archive_entry *e = NULL;
     const int rc = entry_reader_next(&t->entries, &e);
 
-    *ret = (struct dc_tar_entry){0};
+    *ret = (struct dc_tar_entry){.header_at = t->entries.header_at};
     if (rc == ARCHIVE_EOF)
         return 0;
     /*
@@ -94,7 +94,9 @@ int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, stru
                                  .gid = archive_entry_gid(e),
                                  .size = t->size,
                                  .modified_s = archive_entry_mtime(e),
-                                 .header = e};
+                                 .header = e,
+                                 .header_at = t->entries.header_at,
+                                 .data_at = (uint64_t)archive_filter_bytes(t->reader, 0)};
     return 0;
 }
 

@@ -20,6 +20,11 @@ struct dc_tar_entry {
     uint32_t mode; /* Like st_mode. A hard link has no type bits. */
     int64_t uid, gid, size, modified_s;
     struct archive_entry *header; /* The same entry, with its attributes and ACLs. */
+    /*
+     * The offsets of its first header and of its data in the input. At the end, `header_at` is
+     * that of the end marker.
+     */
+    uint64_t header_at, data_at;
 };
 
 struct dc_tar_entries;

@@ -126,6 +126,15 @@ int dc_archive_check_add_entry(struct dc_archive_check *c, struct archive_entry 
     return 0;
 }
 
+int dc_archive_check_skip_entries(struct dc_archive_check *c, uint64_t n, struct dc_err *err)
+{
+    for (n += c->is_matched; n > 0 && c->cursor.entry; n--)
+        if (dc_table_cursor_advance(&c->cursor, err) != 0)
+            return -1;
+    c->is_matched = false;
+    return 0;
+}
+
 int dc_archive_check_end(struct dc_archive_check *c, struct dc_err *err)
 {
     return skip_missing_entries(c, NULL, err);

@@ -37,6 +37,8 @@ void dc_archive_check_close(struct dc_archive_check *c); /* Accepts a zeroed str
 /* These only collect differences. */
 int dc_archive_check_add_entry(struct dc_archive_check *c, struct archive_entry *e,
                                struct dc_err *err);
+/* Passes over the next n entries of the table, which the caller has compared in another way. */
+int dc_archive_check_skip_entries(struct dc_archive_check *c, uint64_t n, struct dc_err *err);
 /* Offsets must ascend. Gaps are holes. */
 void dc_archive_check_add_data(struct dc_archive_check *c, const void *data, size_t len,
                                uint64_t off);

@@ -41,6 +41,22 @@ unsigned dc_compare_entries(const struct dc_table_entry *recorded,
            (a->attributes != b->attributes ? DC_ASPECT_ATTRIBUTES : 0);
 }
 
+struct dc_table_entry dc_get_compared_fields(const struct dc_table_entry *e)
+{
+    return (struct dc_table_entry){.path = e->path,
+                                   .link = e->link,
+                                   .is_hard_link = e->is_hard_link,
+                                   .mode = e->mode,
+                                   .uid = e->uid,
+                                   .gid = e->gid,
+                                   .size = e->size,
+                                   .device = e->device,
+                                   .content = e->content,
+                                   .access_acl = e->access_acl,
+                                   .default_acl = e->default_acl,
+                                   .attributes = e->attributes};
+}
+
 /* A long path keeps its end, which identifies the file best. */
 static const char *shorten_path(const char *path, char *ret, size_t size)
 {

@@ -25,6 +25,9 @@ enum dc_aspect {
 unsigned dc_compare_entries(const struct dc_table_entry *recorded,
                             const struct dc_table_entry *found);
 
+/* Returns a copy with only the path and the fields that dc_compare_entries() uses. */
+struct dc_table_entry dc_get_compared_fields(const struct dc_table_entry *e);
+
 /* Counts the files that differ, and names the first ones. Initialise it to zero. */
 struct dc_differences {
     uint64_t files, named;

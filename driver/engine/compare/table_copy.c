@@ -2,6 +2,7 @@
 /* compare/table_copy.c - stores a backup's table in a spool, and reads its entries. */
 #include "compare/table_copy.h"
 
+#include "chain/table_lookup.h"
 #include "decant/cleanup.h"
 #include "source/backup/table.h"
 
@@ -38,15 +39,35 @@ int dc_table_copy_validate(const struct dc_table_copy *c, struct dc_err *err)
     return rc;
 }
 
+static int read_range(void *arg, uint64_t off, void *to, size_t cap, size_t *ret,
+                      struct dc_err *err)
+{
+    const struct spool *spool = &((const struct dc_table_cursor *)arg)->copy->spool;
+    const uint64_t size = spool_length(spool);
+
+    *ret = (size_t)DC_MIN((uint64_t)cap, size - DC_MIN(off, size));
+    return *ret > 0 ? spool_read(spool, off, to, *ret, err) : 0;
+}
+
+int dc_table_copy_get_blocks(const struct dc_table_copy *c, struct dc_table_head *ret_head,
+                             uint64_t **ret, size_t *ret_n, struct dc_err *err)
+{
+    struct dc_table_cursor cursor = {.copy = c};
+    const struct dc_table_ranges input = {.read = read_range, .arg = &cursor, .key = c->key};
+    DC_AUTO(dc_table_lookup_close_at) struct dc_table_lookup *lookup = NULL;
+
+    if (dc_table_lookup_open(&input, ret_head, &lookup, err) != 0)
+        return -1;
+    return dc_table_lookup_load_blocks(lookup, ret, ret_n, err);
+}
+
 static int read_copy(void *arg, void *to, size_t cap, size_t *ret, struct dc_err *err)
 {
     struct dc_table_cursor *c = arg;
-    const size_t len = (size_t)DC_MIN((uint64_t)cap, spool_length(&c->copy->spool) - c->at);
 
-    if (len > 0 && spool_read(&c->copy->spool, c->at, to, len, err) != 0)
+    if (read_range(c, c->at, to, cap, ret, err) != 0)
         return -1;
-    c->at += len;
-    *ret = len;
+    c->at += *ret;
     return 0;
 }
 

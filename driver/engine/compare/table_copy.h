@@ -36,6 +36,10 @@ enum dc_pull dc_table_copy_load(struct dc_table_copy *c, struct dc_source *from,
 /* Reads the whole copy. Fails like the table's reader. */
 int dc_table_copy_validate(const struct dc_table_copy *c, struct dc_err *err);
 
+/* Like dc_table_lookup_load_blocks(), and also returns the head. */
+int dc_table_copy_get_blocks(const struct dc_table_copy *c, struct dc_table_head *ret_head,
+                             uint64_t **ret, size_t *ret_n, struct dc_err *err);
+
 /* Must not be moved while it is open. */
 struct dc_table_cursor {
     const struct dc_table_copy *copy;

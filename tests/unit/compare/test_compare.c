@@ -10,6 +10,7 @@
 #include "chain/table_writer.h"
 #include "compare/archive_check.h"
 #include "compare/tree_check.h"
+#include "compare/verified_cache.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 #include "lib/test.h"
@@ -195,4 +196,45 @@ TEST_WITH(contents_may_arrive_in_any_pieces, set_up, tear_down)
         assert_int_equal(compare_in_pieces(pieces[i]), 1);
         data[sizeof data - 1] ^= 1;
     }
+}
+
+/* Otherwise a backup whose table differs in that field would pass for a verified one. */
+TEST(every_compared_field_is_kept)
+{
+    const struct dc_table_entry e = {.path = "a", .link = "b", .mode = S_IFREG};
+    const struct dc_table_entry kept = dc_get_compared_fields(&e);
+
+    for (size_t i = offsetof(struct dc_table_entry, is_hard_link); i < sizeof e; i++) {
+        struct dc_table_entry changed = e;
+
+        ((uint8_t *)&changed)[i] ^= 1;
+        const struct dc_table_entry changed_kept = dc_get_compared_fields(&changed);
+        assert_int_equal(dc_compare_entries(&kept, &changed_kept),
+                         dc_compare_entries(&e, &changed));
+    }
+}
+
+static struct dc_verified_key make_key(uint64_t i)
+{
+    return (struct dc_verified_key){{i * UINT64_C(0x9e3779b97f4a7c15), i + 1}};
+}
+
+TEST(the_cache_forgets_only_unused_keys)
+{
+    DC_AUTO(dc_verified_cache_done) struct dc_verified_cache cache = {0};
+    const uint64_t n = 2 * DC_VERIFIED_KEYS + 10;
+    struct dc_verified_value value;
+
+    assert_false(dc_verified_cache_find(&cache, make_key(0), NULL));
+    for (uint64_t i = 0; i < n; i++) {
+        dc_verified_cache_add(&cache, make_key(i), (struct dc_verified_value){i, ~i});
+        if (i % (DC_VERIFIED_KEYS / 2) == 1)
+            assert_true(dc_verified_cache_find(&cache, make_key(1), NULL));
+    }
+    assert_in_range(cache.recent.capacity + cache.earlier.capacity, 1, 2 * DC_MIB);
+    assert_false(dc_verified_cache_find(&cache, make_key(0), NULL));
+    assert_true(dc_verified_cache_find(&cache, make_key(1), &value));
+    assert_true(value.sum == 1 && value.layout == ~UINT64_C(1));
+    for (uint64_t i = n - DC_VERIFIED_KEYS / 2; i < n; i++)
+        assert_true(dc_verified_cache_find(&cache, make_key(i), &value) && value.sum == i);
 }

@@ -16,7 +16,11 @@
  * The download of the table (source/backup/table.h) begins once the index has listed its
  * objects, and runs alongside the rest of the index and the first blocks.
  */
+#include "source/backup/chain.h"
+
+#include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -287,16 +291,21 @@ static enum dc_pull pull_blocks(struct source_chain *s, struct dc_span *span,
 
 /* --- The stage --- */
 
-static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+static enum dc_pull load_index(struct source_chain *s, struct dc_err *err)
 {
-    struct source_chain *s = (struct source_chain *)st;
-    enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
+    const enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
     bool has_head;
 
     if (got != DC_PULL_FAIL && s->src.table && s->index.n_blocks > 0)
         (void)table_download_poll(s->src.table, &has_head);
-    if (got == DC_PULL_END)
-        got = compare_earlier_indexes(s, err);
+    return got == DC_PULL_END ? compare_earlier_indexes(s, err) : got;
+}
+
+static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+{
+    struct source_chain *s = (struct source_chain *)st;
+    const enum dc_pull got = load_index(s, err);
+
     if (got != DC_PULL_END)
         return got;
     return s->blocks || open_blocks(s, err) == 0 ? pull_blocks(s, span, err) : DC_PULL_FAIL;
@@ -390,4 +399,42 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     s->parser.key = s->spec.spec.key;
     *ret = &dc_steal(s)->src;
     return 0;
+}
+
+/* --- Reading some of the blocks --- */
+
+enum dc_pull dc_source_chain_load_index(struct dc_source *src,
+                                        const struct dc_chain_index **ret, struct dc_err *err)
+{
+    struct source_chain *s = src->st.ops == &chain_ops ? (struct source_chain *)src : NULL;
+    const enum dc_pull got = s ? load_index(s, err) : DC_PULL_END;
+
+    if (got == DC_PULL_END)
+        *ret = s ? &s->index : NULL;
+    return got;
+}
+
+char *dc_source_chain_locate_object(const struct dc_source *src, unsigned object,
+                                    struct dc_err *err)
+{
+    const struct source_chain *s = (const struct source_chain *)src;
+    const struct dc_chain_object *o = &s->index.objects[object];
+    dc_autofree char *url =
+        dc_chain_object_version_url(s->spec.spec.url, o->reference, o->version, err);
+    char *path =
+        url && dc_source_has_trait(&s->spec.spec, DC_TRAIT_PATH) ? realpath(url, NULL) : NULL;
+
+    return path ? path : dc_steal(url);
+}
+
+void dc_source_chain_keep_blocks(struct dc_source *src, const bool *is_wanted)
+{
+    struct source_chain *s = (struct source_chain *)src;
+    size_t n = 0;
+
+    assert(!s->index_source && !s->blocks);
+    for (size_t i = 0; i < s->index.n_blocks; i++)
+        if (is_wanted[i])
+            s->index.blocks[n++] = s->index.blocks[i];
+    s->index.n_blocks = n;
 }

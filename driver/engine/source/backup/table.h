@@ -31,7 +31,7 @@ struct dc_backup_table {
 
 /*
  * Returns the table of a source whose `table` is set, or NULL if the caller has to wait for the
- * source's waker. Call it after the source has delivered data.
+ * source's waker. Call it after the source has loaded its index or delivered data.
  *
  * If there is no usable table, `asks_marker` costs one or two requests. Without it, a table
  * may count as unreadable although it is missing, and nothing is known from the marker.

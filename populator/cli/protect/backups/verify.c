@@ -13,12 +13,14 @@
 #include "chain/losses.h"
 #include "cli/common/text_output.h"
 #include "cli/protect/backups/volume_reader.h"
+#include "compare/verified_cache.h"
 #include "copy/report.h"
 
 #define DAMAGE_PREFIX "verification failed: "
 
 struct verification {
     struct backups_store store;
+    struct dc_verified_cache *cache; /* NULL if only one backup is verified. */
     json_t *items;
     unsigned complete, damaged;
 };
@@ -27,8 +29,9 @@ struct verification {
  * Verify all volumes of a backup, and add the number of bytes read to *bytes. Problems with
  * their tables are added to the array `warnings`, unless it is NULL.
  */
-static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
-                        json_t *warnings, struct dc_err *err)
+static int read_volumes(struct backups_store *store, struct dc_backup *b,
+                        struct dc_verified_cache *cache, uint64_t *bytes, json_t *warnings,
+                        struct dc_err *err)
 {
     DC_AUTO(backups_manifests_done) struct backups_manifests manifests = {0};
     const json_t *volume;
@@ -41,7 +44,7 @@ static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64
     json_array_foreach (manifests.volumes, i, volume) {
         struct dc_err problem = {0};
 
-        if (backups_volume_compare(store, b, volume, bytes, &problem, err) != 0)
+        if (backups_volume_compare(store, b, volume, cache, bytes, &problem, err) != 0)
             return -1;
         if (problem.kind != DC_OK && warnings)
             (void)json_array_append_new(
@@ -83,13 +86,14 @@ static void record_result(struct backups_store *store, struct dc_backup *b,
                         store->command, b->name, err.msg);
 }
 
-static int verify_and_record(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
-                             json_t *warnings, struct dc_err *damage, struct dc_err *err)
+static int verify_and_record(struct backups_store *store, struct dc_backup *b,
+                             struct dc_verified_cache *cache, uint64_t *bytes, json_t *warnings,
+                             struct dc_err *damage, struct dc_err *err)
 {
     if (dc_catalogue_read(&store->catalogue, b, err) != 0 ||
         dc_backup_check_access(b, err) != 0)
         return -1;
-    if (read_volumes(store, b, bytes, warnings, damage) != 0 && b->is_newer)
+    if (read_volumes(store, b, cache, bytes, warnings, damage) != 0 && b->is_newer)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%s: " DC_BACKUP_NEWER_TEXT, b->name);
     if (damage->kind != DC_OK && damage->kind != DC_CORRUPT) {
         *err = *damage;
@@ -102,7 +106,7 @@ static int verify_and_record(struct backups_store *store, struct dc_backup *b, u
 int backups_verify_backup(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
                           struct dc_err *damage, struct dc_err *err)
 {
-    return verify_and_record(store, b, bytes, NULL, damage, err);
+    return verify_and_record(store, b, NULL, bytes, NULL, damage, err);
 }
 
 static const char *get_result_name(const struct dc_backup *b, bool is_intact)
@@ -146,7 +150,7 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
     struct dc_err damage = {0};
     uint64_t bytes = 0;
 
-    if (verify_and_record(&v->store, b, &bytes, warnings, &damage, err) != 0)
+    if (verify_and_record(&v->store, b, v->cache, &bytes, warnings, &damage, err) != 0)
         return -1;
     const bool intact = damage.kind == DC_OK;
     const char *result = get_result_name(b, intact);
@@ -156,7 +160,7 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
         strcmp(result, "complete") == 0 && (b->encrypted || !v->store.credentials.key);
     if (v->store.settings->output == CLI_OUTPUT_TEXT)
         print_verdict(b, bytes, warnings, &damage);
-    if (json_array_append_new(v->items,
+    if (json_array_insert_new(v->items, 0,
                               json_pack("{ss ss sI so sO}", "name", b->name, "state", result,
                                         "bytes", (json_int_t)bytes, "problem",
                                         copy_text_json(damage.msg), "warnings", warnings)) != 0)
@@ -167,10 +171,13 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
 /*
  * Verify all matching backups. If one is archived or needs another key, verify the others
  * before returning that error.
+ *
+ * The oldest comes first, because what each one then adds is adjacent in its own object. The
+ * JSON output lists the latest first.
  */
 static int verify_all(struct verification *v, struct dc_err *err)
 {
-    for (size_t i = v->store.catalogue.n; i-- > 0;) {
+    for (size_t i = 0; i < v->store.catalogue.n; i++) {
         struct dc_backup *b = &v->store.catalogue.backups[i];
         struct dc_err own = {0};
 
@@ -211,7 +218,8 @@ static int verify_selected_backups(struct verification *v, struct dc_err *err)
 enum copy_exit backups_verify(const struct backups_settings *s)
 {
     dc_autojson json_t *items = json_array();
-    struct verification v = {.items = items};
+    DC_AUTO(dc_verified_cache_done) struct dc_verified_cache cache = {0};
+    struct verification v = {.cache = s->all ? &cache : NULL, .items = items};
     struct dc_err err = {0};
 
     if (backups_open(s, "verify", &v.store, &err) == 0)

@@ -14,17 +14,63 @@
 #include "base/text/text.h"
 #include "chain/names.h"
 #include "compare/archive_check.h"
+#include "compare/stretch_check.h"
 #include "decode/decode.h"
 #include "filter/filter.h"
+#include "location/source_kinds.h"
+#include "net/connection_tuner.h"
+#include "net/http.h"
+#include "source/backup/chain.h"
 #include "source/backup/table.h"
 
 #define BUFFER_BYTES DC_MIB
+#define STEP_BYTES   (256 * DC_KIB)
 #define UNPACK_BYTES (32 * DC_MIB)
+/* The limits for parallel requests: their size, and the data that arrives out of order. */
+#define PART_BYTES   (8 * DC_MIB)
+#define WINDOW_BYTES (64 * DC_MIB)
 #define GZIP_MAGIC   "\x1f\x8b"
 
 static void ignore_wake(void *arg)
 {
     (void)arg; /* The reader polls again after every event loop iteration. */
+}
+
+/* Handle a pull that returned no data. Returns 0 if the caller should pull again. */
+static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct dc_err *err)
+{
+    if (got == DC_PULL_WAIT)
+        return dc_store_step(v->store->objects, true, err);
+    /* The bucket could be listed, so an object of the backup is missing. */
+    if (err->kind == DC_NOT_FOUND)
+        err->kind = DC_CORRUPT;
+    return -1;
+}
+
+static int open_source(struct backups_volume *v, const struct dc_source_spec *spec,
+                       struct dc_source_options options, struct dc_err *err)
+{
+    const struct dc_waker waker = {.wake = ignore_wake};
+    enum dc_pull got;
+
+    if (dc_source_has_trait(spec, DC_TRAIT_WEB) &&
+        dc_http_new(v->store->loop, &v->http, err) != 0)
+        return -1;
+    v->ranges = (struct dc_parallel_ranges){.max_connections = dc_connection_limit(0),
+                                            .part_bytes = PART_BYTES,
+                                            .window_bytes = WINDOW_BYTES,
+                                            .account_limit = UINT64_MAX,
+                                            .tuner.connections = 1};
+    options.http = v->http;
+    options.parallel_ranges = v->http ? &v->ranges : NULL;
+    if (dc_source_open(v->store->loop, spec, &options, waker, &v->source, err) != 0)
+        return -1;
+    v->top = &v->source->st;
+    v->source->reads_forward = true;
+    while ((got = dc_source_chain_load_index(v->source, &v->index, err)) != DC_PULL_END)
+        if (await_bytes(v, got, err) != 0)
+            return -1;
+    return 0;
 }
 
 static int open_volume(struct backups_store *store, const struct dc_backup *b,
@@ -34,7 +80,6 @@ static int open_volume(struct backups_store *store, const struct dc_backup *b,
     const struct dc_waker waker = {.wake = ignore_wake};
     struct dc_source_spec spec = store->credentials.spec;
     struct dc_source_options options;
-    struct dc_source *source = NULL;
     const json_t *import = json_object_get(volume, "import");
     dc_autobuf struct dc_buf path = DC_BUF(8192);
 
@@ -61,11 +106,10 @@ static int open_volume(struct backups_store *store, const struct dc_backup *b,
     dc_source_options_default(&options);
     options.table_use = table_use;
     options.checksum = b->is_pushed ? NULL : ret->checksum;
-    if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
+    if (!url || open_source(ret, &spec, options, err) != 0)
         return -1;
-    ret->source = source;
-    ret->top = &source->st;
-    if (!b->encrypted && !b->is_pushed &&
+    /* If the checksum is that of the index, the source has verified it by now. */
+    if (!b->encrypted && !b->is_pushed && !ret->source->digest[0] &&
         dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
         return -1;
     ret->top = ret->digest ? ret->digest : ret->top;
@@ -82,19 +126,9 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
 void backups_volume_close(struct backups_volume *v)
 {
     dc_stage_close(v->top);
+    dc_http_free(v->http);
     free(v->buffer);
     *v = (struct backups_volume){0};
-}
-
-/* Handle a pull that returned no data. Returns 0 if the caller should pull again. */
-static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct dc_err *err)
-{
-    if (got == DC_PULL_WAIT)
-        return dc_store_step(v->store->objects, true, err);
-    /* The bucket could be listed, so an object of the backup is missing. */
-    if (err->kind == DC_NOT_FOUND)
-        err->kind = DC_CORRUPT;
-    return -1;
 }
 
 static int find_compression(struct backups_volume *v, const char **ret, struct dc_err *err)
@@ -114,15 +148,27 @@ static int find_compression(struct backups_volume *v, const char **ret, struct d
     return 0;
 }
 
+static struct dc_decode_options get_decode_options(const struct backups_volume *v)
+{
+    return (struct dc_decode_options){
+        .memory_bytes = UNPACK_BYTES, .loop = v->store->loop, .waker.wake = ignore_wake};
+}
+
+/* Lets the stages so far work in their own threads. */
+static int start_read_ahead(struct backups_volume *v, struct dc_err *err)
+{
+    return v->source ? dc_read_ahead_open(v->top, UNPACK_BYTES, &v->top, err) : 0;
+}
+
 int backups_volume_unpack(struct backups_volume *v, struct dc_err *err)
 {
-    const struct dc_decode_options options = {
-        .memory_bytes = UNPACK_BYTES, .loop = v->store->loop, .waker.wake = ignore_wake};
+    const struct dc_decode_options options = get_decode_options(v);
     const char *compression;
 
-    if (find_compression(v, &compression, err) != 0)
+    if (find_compression(v, &compression, err) != 0 ||
+        dc_decode_open(v->top, dc_decode_find(compression), &options, &v->top, err) != 0)
         return -1;
-    return dc_decode_open(v->top, dc_decode_find(compression), &options, &v->top, err);
+    return start_read_ahead(v, err);
 }
 
 static int compare_checksum(const struct backups_volume *v, struct dc_err *err)
@@ -147,6 +193,12 @@ int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_
 
     if (!v->buffer)
         v->buffer = dc_xmalloc(BUFFER_BYTES);
+    /* Keep the downloads going while there is enough data for the caller. */
+    if (v->source && v->source->pulled - v->stepped_at >= STEP_BYTES) {
+        v->stepped_at = v->source->pulled;
+        if (dc_store_step(v->store->objects, false, err) != 0)
+            return -1;
+    }
     while (!v->ended) {
         span = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
         got = dc_stage_pull(v->top, &span, err);
@@ -180,7 +232,7 @@ int backups_volume_verify(struct backups_store *store, const struct dc_backup *b
 {
     DC_AUTO(backups_volume_close) struct backups_volume v = {0};
 
-    if (backups_volume_open(store, b, volume, &v, err) != 0 ||
+    if (backups_volume_open(store, b, volume, &v, err) != 0 || start_read_ahead(&v, err) != 0 ||
         backups_volume_read_rest(&v, err) != 0)
         return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
     *bytes += v.bytes;
@@ -222,35 +274,115 @@ static int load_table(struct backups_volume *v, struct dc_table_copy *copy,
     return -1;
 }
 
-static int compare_with_table(struct backups_volume *v, const char *key, struct dc_err *problem,
-                              struct dc_err *err)
+/* --- Comparing --- */
+
+struct comparison {
+    struct backups_volume volume;
+    struct dc_verified_cache *cache;
+    struct dc_table_copy table;
+    struct dc_key_builder keys;
+    struct dc_stretch_plan plan;
+    bool needs_whole_archive; /* Comparing in stretches has failed, and gives no verdict. */
+};
+
+static void comparison_done(struct comparison *c)
 {
+    backups_volume_close(&c->volume); /* Its threads use the plan. */
+    dc_stretch_plan_done(&c->plan);
+    dc_key_builder_done(&c->keys);
+    dc_table_copy_done(&c->table);
+}
+
+/* A checksum of the concatenated blocks can only be verified by reading all of them. */
+static bool may_skip_blocks(const struct backups_volume *v)
+{
+    return !v->digest;
+}
+
+static int read_unknown_blocks(struct comparison *c, struct dc_err *err)
+{
+    struct backups_volume *v = &c->volume;
+    const struct dc_chain_index *x = v->index;
+    dc_autofree struct dc_verified_key *keys = dc_xcalloc(x->n_blocks, sizeof *keys);
+    dc_autofree bool *is_wanted = dc_xcalloc(x->n_blocks, sizeof *is_wanted);
+
+    for (size_t i = 0, n = 0; i < x->n_blocks; n += is_wanted[i++]) {
+        dc_key_builder_add_block(&c->keys, i);
+        keys[n] = dc_key_builder_finish(&c->keys, DC_KEY_BLOCK);
+        is_wanted[i] = !may_skip_blocks(v) || !dc_verified_cache_find(c->cache, keys[n], NULL);
+    }
+    if (c->keys.err.kind != DC_OK) {
+        *err = c->keys.err;
+        return -1;
+    }
+    dc_source_chain_keep_blocks(v->source, is_wanted);
+    const int rc = start_read_ahead(v, err) == 0 ? backups_volume_read_rest(v, err) : -1;
+
+    /* The source delivers the last byte of a block only if the block is intact. */
+    uint64_t left = v->source->pulled;
+    for (size_t i = 0; i < x->n_blocks && x->blocks[i].len <= left; left -= x->blocks[i++].len)
+        dc_verified_cache_add(c->cache, keys[i], (struct dc_verified_value){0});
+    return rc;
+}
+
+static int compare_unknown_stretches(struct comparison *c, struct dc_err *err)
+{
+    struct backups_volume *v = &c->volume;
     const struct unpack_input input = {.next = backups_volume_read, .arg = v};
-    DC_AUTO(dc_table_copy_done) struct dc_table_copy table;
-    const char *spill_dir = getenv("TMPDIR"), *compression;
+
+    if (dc_stretch_plan_init(&c->plan, &c->table, &c->keys, c->cache, may_skip_blocks(v),
+                             err) == 0) {
+        dc_source_chain_keep_blocks(v->source, c->plan.is_wanted);
+        if (dc_stretch_decoder_open(v->top, &c->plan, v->index, get_decode_options(v), &v->top,
+                                    err) == 0 &&
+            start_read_ahead(v, err) == 0 &&
+            dc_stretch_check_run(&c->plan, &c->table, &input, err) == 0 &&
+            backups_volume_read_rest(v, err) == 0)
+            return 0;
+    }
+    c->needs_whole_archive = err->kind == DC_CORRUPT && v->source->st.last != DC_PULL_FAIL;
+    return -1;
+}
+
+static int compare_volume(struct comparison *c, struct dc_err *problem, struct dc_err *err)
+{
+    struct backups_volume *v = &c->volume;
+    const struct unpack_input input = {.next = backups_volume_read, .arg = v};
     bool lists_files = false;
 
-    dc_table_copy_init(&table, spill_dir && spill_dir[0] ? spill_dir : NULL, key);
-    /* The table can only be found once the source has delivered data. */
-    if (find_compression(v, &compression, err) != 0 ||
-        load_table(v, &table, &lists_files, problem, err) != 0)
+    if (load_table(v, &c->table, &lists_files, problem, err) != 0)
         return -1;
-    if (!lists_files)
-        return 0;
-    return backups_volume_unpack(v, err) == 0 ? dc_archive_check_run(&table, &input, err) : -1;
+    if (c->cache && v->index) {
+        if (dc_key_builder_init(&c->keys, v->source, v->index, err) != 0)
+            return -1;
+        return lists_files ? compare_unknown_stretches(c, err) : read_unknown_blocks(c, err);
+    }
+    if (lists_files ? backups_volume_unpack(v, err) != 0 ||
+                          dc_archive_check_run(&c->table, &input, err) != 0
+                    : start_read_ahead(v, err) != 0)
+        return -1;
+    return backups_volume_read_rest(v, err);
 }
 
 int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
-                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
-                           struct dc_err *err)
+                           const json_t *volume, struct dc_verified_cache *cache,
+                           uint64_t *bytes, struct dc_err *table_problem, struct dc_err *err)
 {
-    DC_AUTO(backups_volume_close) struct backups_volume v = {0};
+    const char *spill_dir = getenv("TMPDIR");
 
-    if (open_volume(store, b, volume, DC_TABLE_USE_WHOLE, &v, err) != 0 ||
-        compare_with_table(&v, b->encrypted ? store->credentials.spec.key : NULL, table_problem,
-                           err) != 0 ||
-        backups_volume_read_rest(&v, err) != 0)
-        return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
-    *bytes += v.source->table ? v.source->pulled : v.bytes;
-    return 0;
+    for (;; cache = NULL) {
+        DC_AUTO(comparison_done) struct comparison c = {.cache = cache};
+        struct backups_volume *v = &c.volume;
+
+        dc_table_copy_init(&c.table, spill_dir && spill_dir[0] ? spill_dir : NULL,
+                           b->encrypted ? store->credentials.spec.key : NULL);
+        if (open_volume(store, b, volume, DC_TABLE_USE_WHOLE, v, err) == 0 &&
+            compare_volume(&c, table_problem, err) == 0) {
+            *bytes += v->index ? v->source->info.served_bytes : v->bytes;
+            return 0;
+        }
+        if (!c.needs_whole_archive)
+            return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+        dc_err_clear(err);
+    }
 }

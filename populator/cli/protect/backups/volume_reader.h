@@ -7,26 +7,31 @@
 #include "base/crypto/digest.h"
 #include "cli/protect/backups/store.h"
 #include "decant/stage.h"
+#include "source/http/parallel_ranges.h"
+
+struct dc_chain_index;
+struct dc_verified_cache;
 
 struct backups_volume {
     struct backups_store *store;
     struct dc_stage *top;
-    struct dc_source *source; /* The first stage, which `top` owns. */
-    /*
-     * Hashes the stored bytes. NULL for encrypted and pushed backups, which the source stage
-     * verifies itself.
-     */
+    struct dc_source *source;           /* The first stage, which `top` owns. */
+    const struct dc_chain_index *index; /* That of the source, or NULL if it has none. */
+    /* Hashes the stored bytes. NULL if the source stage verifies them itself. */
     struct dc_stage *digest;
+    struct dc_http *http;
+    struct dc_parallel_ranges ranges;
 
     char checksum[DC_DIGEST_TEXT];
     char *buffer;
     bool ended;
-    uint64_t bytes; /* Bytes returned to the caller so far. */
+    uint64_t bytes;      /* Bytes returned to the caller so far. */
+    uint64_t stepped_at; /* What the source had delivered when the event loop was polled. */
 };
 
 /*
- * Open `volume`, an entry of backups_manifests.volumes. *ret must be closed even after a
- * failure.
+ * Open `volume`, an entry of backups_manifests.volumes. *ret must not be moved, and must be
+ * closed even after a failure.
  */
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
                         const json_t *volume, struct backups_volume *ret, struct dc_err *err);
@@ -49,7 +54,9 @@ int backups_volume_verify(struct backups_store *store, const struct dc_backup *b
 /*
  * Like backups_volume_verify(), but also compare the archive's entries with the volume's table.
  * A table that is missing or unusable is not damage, and is described in *table_problem.
+ *
+ * What `cache` has from other backups is not read again, but counts in *bytes. It may be NULL.
  */
 int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
-                           const json_t *volume, uint64_t *bytes, struct dc_err *table_problem,
-                           struct dc_err *err);
+                           const json_t *volume, struct dc_verified_cache *cache,
+                           uint64_t *bytes, struct dc_err *table_problem, struct dc_err *err);
