@@ -62,6 +62,7 @@ decant_feature(PROTECTION decant_cli
         protect/backups/create_objects.c protect/backups/delete.c protect/backups/drill.c
         protect/backups/extract_directory.c protect/backups/files.c protect/backups/last_copies.c
         protect/backups/list.c protect/backups/list_from_status.c protect/backups/paused_deployment.c
+        protect/backups/member_reader.c
         protect/backups/pod_checks.c protect/backups/prune.c protect/backups/recover.c
         protect/backups/recovered_claims.c protect/backups/recovered_vm.c protect/backups/rewrite_manifests.c
         protect/backups/salvage.c protect/backups/storage_classes.c protect/backups/store.c

@@ -47,7 +47,7 @@ set_tests_properties(pipeline/cli-core-dumps PROPERTIES LABELS pipeline TIMEOUT 
 add_executable(bucket_object bucket_object.c)
 target_link_libraries(bucket_object decant_node)
 set_target_properties(bucket_object PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-foreach(script backups bad-days bucket-objects folder-owners object-lock push-answers)
+foreach(script backups bad-days bucket-objects extract-by-table folder-owners object-lock push-answers)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900)

@@ -40,20 +40,19 @@ struct dc_table_lookup {
     uint64_t plain_size;
     struct dc_table_head head;
     struct dc_age_range sections[DC_TABLE_SECTIONS];
-    struct window start, tail, recent;
+    struct window start, tail;
+    struct window recent, earlier; /* The last two downloads of pages. */
     ZSTD_DCtx *zstd;
 
     char *directory;
     struct page *pages;
     size_t n_pages;
 
-    /* The selection, which ends in the page before end_page. */
-    char selected[PATH_MAX];
-    enum dc_table_scope scope;
-    size_t next_page, end_page;
-    const char *page_at, *page_end;
-    uint64_t archive_at;
-    struct dc_table_entry entry;
+    struct dc_table_selection selection;
+    size_t next_page, end_page;     /* The selection ends in the page before end_page. */
+    const char *page_at, *page_end; /* The rest of the page before next_page. */
+    uint64_t archive_at;            /* The offset of the entry at page_at. */
+    struct dc_table_entry entry;    /* The entry before page_at. Its path is NULL if none is. */
     char page[DC_TABLE_PAGE_MAX];
 };
 
@@ -126,7 +125,7 @@ static int download_window(const struct dc_table_lookup *t, struct dc_age_range 
 /* Returns the bytes of a range that is in one of the windows, or NULL. */
 static const char *find_bytes(const struct dc_table_lookup *t, struct dc_age_range range)
 {
-    const struct window *const windows[] = {&t->start, &t->tail, &t->recent};
+    const struct window *const windows[] = {&t->start, &t->tail, &t->recent, &t->earlier};
 
     for (size_t i = 0; i < DC_LEN(windows); i++)
         if (range.at >= windows[i]->at && range.end - windows[i]->at <= windows[i]->bytes.len)
@@ -255,6 +254,7 @@ void dc_table_lookup_close_at(struct dc_table_lookup **t)
     dc_buf_free(&(*t)->start.bytes);
     dc_buf_free(&(*t)->tail.bytes);
     dc_buf_free(&(*t)->recent.bytes);
+    dc_buf_free(&(*t)->earlier.bytes);
     (void)ZSTD_freeDCtx((*t)->zstd);
     free((*t)->directory);
     free((*t)->pages);
@@ -320,7 +320,7 @@ static int load_directory(struct dc_table_lookup *t, struct dc_err *err)
     for (const char *at = plain; at < plain + len; stored_at = pages[n++].stored.end)
         if (!take_page(&at, plain + len, stored_at, &pages[n]) ||
             (n > 0 ? dc_table_compare_paths(pages[n - 1].first_path, pages[n].first_path) >= 0
-                   : pages[n].first_path[0] != '\0'))
+                   : pages[n].first_path[0] != '\0' || pages[n].archive_at != 0))
             return dc_table_fail_damaged("its page directory is malformed", err);
     if (stored_at != t->sections[DC_TABLE_FILES].end)
         return dc_table_fail_damaged("its page directory is incomplete", err);
@@ -330,47 +330,50 @@ static int load_directory(struct dc_table_lookup *t, struct dc_err *err)
     return 0;
 }
 
-/* Returns a negative number for a path before the selection, 0 inside it, or a positive one. */
-static int compare_with_selection(const struct dc_table_lookup *t, const char *path)
+static bool is_after_selection(const struct dc_table_selection *s, const char *path)
 {
-    const size_t len = strlen(t->selected);
+    const size_t len = strlen(s->last);
 
-    if (t->scope == DC_TABLE_SUBTREE &&
-        (len == 0 || (strncmp(path, t->selected, len) == 0 && path[len] == '/')))
-        return 0;
-    return dc_table_compare_paths(path, t->selected);
+    if (s->scope == DC_TABLE_SUBTREE &&
+        (len == 0 || (strncmp(path, s->last, len) == 0 && path[len] == '/')))
+        return false;
+    return dc_table_compare_paths(path, s->last) > 0;
 }
 
 /* Returns the number of pages that begin before the selection ends, which is at least 1. */
-static size_t count_pages_through_selection(const struct dc_table_lookup *t)
+static size_t count_pages_through(const struct dc_table_lookup *t,
+                                  const struct dc_table_selection *s)
 {
     size_t low = 1, high = t->n_pages;
 
     while (low < high) {
         const size_t middle = low + (high - low) / 2;
 
-        if (compare_with_selection(t, t->pages[middle].first_path) <= 0)
-            low = middle + 1;
-        else
+        if (is_after_selection(s, t->pages[middle].first_path))
             high = middle;
+        else
+            low = middle + 1;
     }
     return low;
 }
 
-int dc_table_lookup_select(struct dc_table_lookup *t, const char *path,
-                           enum dc_table_scope scope, struct dc_err *err)
+int dc_table_lookup_select(struct dc_table_lookup *t, const struct dc_table_selection *s,
+                           struct dc_err *err)
 {
+    const struct dc_table_selection first = {s->first, s->first, DC_TABLE_ONE_ENTRY};
+
     if (!t->pages && load_directory(t, err) != 0)
         return -1;
-    t->page_at = t->page_end = NULL;
-    t->next_page = t->end_page = 0;
-    if (strlen(path) >= sizeof t->selected)
-        return 0;
-    memcpy(t->selected, path, strlen(path) + 1);
-    t->scope = DC_TABLE_ONE_ENTRY;
-    t->next_page = count_pages_through_selection(t) - 1;
-    t->scope = scope;
-    t->end_page = count_pages_through_selection(t);
+    const size_t first_page = count_pages_through(t, &first) - 1;
+    const bool continues = t->entry.path && t->next_page == first_page + 1 &&
+                           dc_table_compare_paths(t->entry.path, s->first) < 0;
+
+    t->selection = *s;
+    t->end_page = count_pages_through(t, s);
+    if (!continues) {
+        t->entry.path = t->page_at = t->page_end = NULL;
+        t->next_page = first_page;
+    }
     return 0;
 }
 
@@ -394,14 +397,25 @@ static bool is_page_consistent(const struct dc_table_lookup *t, const struct pag
                            dc_table_compare_paths(previous, following->first_path) < 0));
 }
 
+/* Downloads a page, and the selected ones after it. */
+static int download_pages(struct dc_table_lookup *t, const struct page *p, struct dc_err *err)
+{
+    const uint64_t end =
+        DC_MIN(t->pages[t->end_page - 1].stored.end, p->stored.at + REQUEST_MAX);
+    const struct window oldest = t->earlier;
+
+    t->earlier = t->recent;
+    t->recent = oldest;
+    return download_window(t, (struct dc_age_range){p->stored.at, end}, &t->recent, err);
+}
+
 static int read_page(struct dc_table_lookup *t, struct dc_err *err)
 {
     const struct page *p = &t->pages[t->next_page++];
-    const struct dc_age_range request = {
-        p->stored.at, DC_MIN(t->pages[t->end_page - 1].stored.end, p->stored.at + REQUEST_MAX)};
     size_t len;
 
-    if ((!find_bytes(t, p->stored) && download_window(t, request, &t->recent, err) != 0) ||
+    t->entry.path = NULL;
+    if ((!find_bytes(t, p->stored) && download_pages(t, p, err) != 0) ||
         read_frame(t, p->stored, p->sha256, t->page, sizeof t->page, &len, err) != 0)
         return -1;
     if (!is_page_consistent(t, p, len))
@@ -418,11 +432,18 @@ int dc_table_lookup_next(struct dc_table_lookup *t, const struct dc_table_entry 
     while (t->page_at != t->page_end || t->next_page < t->end_page) {
         if (t->page_at == t->page_end && read_page(t, err) != 0)
             return -1;
-        (void)dc_table_take_entry(&t->page_at, t->page_end, &t->entry); /* It was checked. */
-        t->archive_at += t->entry.archive_bytes;
-        if (compare_with_selection(t, t->entry.path) == 0) {
+        const char *after = t->page_at;
+        struct dc_table_entry e;
+
+        if (!dc_table_take_entry(&after, t->page_end, &e) ||
+            is_after_selection(&t->selection, e.path))
+            break;
+        t->entry = e;
+        t->page_at = after;
+        t->archive_at += e.archive_bytes;
+        if (dc_table_compare_paths(e.path, t->selection.first) >= 0) {
             *ret = &t->entry;
-            *ret_offset = t->archive_at - t->entry.archive_bytes;
+            *ret_offset = t->archive_at - e.archive_bytes;
             return 0;
         }
     }

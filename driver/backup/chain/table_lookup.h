@@ -2,7 +2,7 @@
 /*
  * chain/table_lookup.h - reads parts of a backup's table with range requests.
  *
- *   open -> [load the blocks] -> [select a path -> next entry -> ...] ...
+ *   open -> [load the blocks] -> [select paths -> next entry -> ...] ...
  *
  * Each part is verified against the head before it is used. Functions fail with DC_CORRUPT for
  * a damaged table, DC_UNSUPPORTED for a newer one, and DC_DENIED for a wrong key. The caller
@@ -37,11 +37,20 @@ int dc_table_lookup_load_blocks(struct dc_table_lookup *t, uint64_t **ret, size_
 enum dc_table_scope { DC_TABLE_ONE_ENTRY, DC_TABLE_SUBTREE };
 
 /*
- * Selects the entry at `path`, and for DC_TABLE_SUBTREE those below it. The root is "". Fails
- * with DC_UNSUPPORTED if the table lists no files.
+ * The entries from `first` through `last`, and for DC_TABLE_SUBTREE those below `last`. The
+ * root is "".
  */
-int dc_table_lookup_select(struct dc_table_lookup *t, const char *path,
-                           enum dc_table_scope scope, struct dc_err *err);
+struct dc_table_selection {
+    const char *first, *last;
+    enum dc_table_scope scope;
+};
+
+/*
+ * Selects entries, and borrows the paths until the next selection. Ascending selections read
+ * each page once. Fails with DC_UNSUPPORTED if the table lists no files.
+ */
+int dc_table_lookup_select(struct dc_table_lookup *t, const struct dc_table_selection *s,
+                           struct dc_err *err);
 /*
  * Returns the next selected entry and its offset in the archive, or NULL after the last one.
  * The entry is valid until the next call. Paths are in order and unique, but otherwise

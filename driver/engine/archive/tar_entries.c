@@ -8,6 +8,7 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive/entry_reader.h"
@@ -20,6 +21,8 @@ struct dc_tar_entries {
     struct entry_reader entries;
     struct dc_err cause; /* The input's error, if any. */
     int64_t size;        /* Size of the current entry. */
+    dc_tar_observer_fn *observer;
+    void *observer_arg;
 };
 
 static la_ssize_t read_more(struct archive *a, void *arg, const void **ret)
@@ -71,6 +74,21 @@ int dc_tar_entries_open(const struct unpack_input *input, struct dc_tar_entries 
     return 0;
 }
 
+uint32_t dc_tar_get_mode(struct archive_entry *e)
+{
+    const uint32_t mode = archive_entry_mode(e);
+    const char *name;
+    int type, permissions, tag, id;
+
+    (void)archive_entry_acl_reset(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS);
+    while (archive_entry_acl_next(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &type, &permissions, &tag,
+                                  &id, &name) == ARCHIVE_OK) {
+        if (tag == ARCHIVE_ENTRY_ACL_MASK)
+            return (mode & ~(uint32_t)S_IRWXG) | (uint32_t)(permissions & 7) << 3;
+    }
+    return mode;
+}
+
 int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, struct dc_err *err)
 {
     struct archive_entry *e = NULL;
@@ -89,7 +107,7 @@ int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, stru
     *ret = (struct dc_tar_entry){.path = archive_entry_pathname(e),
                                  .symlink = archive_entry_symlink(e),
                                  .hard_link = archive_entry_hardlink(e),
-                                 .mode = archive_entry_mode(e),
+                                 .mode = dc_tar_get_mode(e),
                                  .uid = archive_entry_uid(e),
                                  .gid = archive_entry_gid(e),
                                  .size = t->size,
@@ -111,7 +129,15 @@ int dc_tar_entries_read(struct dc_tar_entries *t, const void **ret, size_t *ret_
         return fail_reading(t, err);
     *ret_len = rc == ARCHIVE_OK ? *ret_len : 0;
     *ret_off = (uint64_t)at;
+    if (t->observer)
+        t->observer(t->observer_arg, *ret, *ret_len, *ret_off);
     return 0;
+}
+
+void dc_tar_entries_observe(struct dc_tar_entries *t, dc_tar_observer_fn *observer, void *arg)
+{
+    t->observer = observer;
+    t->observer_arg = arg;
 }
 
 int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err)

@@ -42,3 +42,10 @@ int dc_tar_entries_read(struct dc_tar_entries *t, const void **ret, size_t *ret_
                         uint64_t *ret_off, struct dc_err *err);
 /* Writes the current entry's contents into an empty file, preserving holes. */
 int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err);
+
+/* Passes every piece that is read or saved to `observer`, including the empty last one. */
+typedef void dc_tar_observer_fn(void *arg, const void *data, size_t len, uint64_t off);
+void dc_tar_entries_observe(struct dc_tar_entries *t, dc_tar_observer_fn *observer, void *arg);
+
+/* Returns a header's st_mode. libarchive's mode has an ACL's group entry in place of its mask. */
+uint32_t dc_tar_get_mode(struct archive_entry *e);

@@ -19,28 +19,19 @@ int dc_archive_check_open(struct dc_archive_check *c, const struct dc_table_copy
     return dc_table_cursor_open(&c->cursor, table, err);
 }
 
+int dc_archive_check_open_selection(struct dc_archive_check *c, struct dc_table_lookup *table,
+                                    const struct dc_table_selection *s, struct dc_err *err)
+{
+    *c = (struct dc_archive_check){0};
+    return dc_table_cursor_open_selection(&c->cursor, table, s, err);
+}
+
 void dc_archive_check_close(struct dc_archive_check *c)
 {
     dc_table_cursor_close(&c->cursor);
 }
 
 /* --- Headers --- */
-
-/* Returns st_mode. libarchive puts an ACL's group entry in place of its mask. */
-static uint32_t get_mode(struct archive_entry *e)
-{
-    const uint32_t mode = archive_entry_mode(e);
-    const char *name;
-    int type, permissions, tag, id;
-
-    (void)archive_entry_acl_reset(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS);
-    while (archive_entry_acl_next(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &type, &permissions, &tag,
-                                  &id, &name) == ARCHIVE_OK) {
-        if (tag == ARCHIVE_ENTRY_ACL_MASK)
-            return (mode & ~(uint32_t)S_IRWXG) | (uint32_t)(permissions & 7) << 3;
-    }
-    return mode;
-}
 
 static int checksum_acl(struct archive_entry *e, int type, const char *attribute, uint64_t *ret,
                         struct dc_err *err)
@@ -66,7 +57,7 @@ static int compare_header(struct dc_archive_check *c, struct archive_entry *e,
 {
     const struct dc_table_entry *recorded = c->cursor.entry;
     const char *hard_link = archive_entry_hardlink(e), *symlink = archive_entry_symlink(e);
-    const uint32_t mode = get_mode(e);
+    const uint32_t mode = dc_tar_get_mode(e);
     char link[PATH_MAX];
     struct dc_table_entry found = {
         .link = hard_link ? clean_path(hard_link, link)

@@ -32,6 +32,9 @@ struct dc_archive_check {
  */
 int dc_archive_check_open(struct dc_archive_check *c, const struct dc_table_copy *table,
                           bool is_resumed, struct dc_err *err);
+/* Like dc_archive_check_open(), for an archive that has only the selected entries. */
+int dc_archive_check_open_selection(struct dc_archive_check *c, struct dc_table_lookup *table,
+                                    const struct dc_table_selection *s, struct dc_err *err);
 void dc_archive_check_close(struct dc_archive_check *c); /* Accepts a zeroed struct. */
 
 /* These only collect differences. */

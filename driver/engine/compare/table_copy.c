@@ -62,17 +62,26 @@ int dc_table_cursor_open(struct dc_table_cursor *c, const struct dc_table_copy *
     return dc_table_cursor_advance(c, err);
 }
 
+int dc_table_cursor_open_selection(struct dc_table_cursor *c, struct dc_table_lookup *lookup,
+                                   const struct dc_table_selection *s, struct dc_err *err)
+{
+    *c = (struct dc_table_cursor){.lookup = lookup};
+    return dc_table_lookup_select(lookup, s, err) == 0 ? dc_table_cursor_advance(c, err) : -1;
+}
+
 int dc_table_cursor_check_cancelled(const struct dc_table_cursor *c, struct dc_err *err)
 {
-    return c->copy->is_cancelled ? dc_fail(err, DC_CANCELLED, 0, "the comparison was stopped")
-                                 : 0;
+    return c->copy && c->copy->is_cancelled
+               ? dc_fail(err, DC_CANCELLED, 0, "the comparison was stopped")
+               : 0;
 }
 
 int dc_table_cursor_advance(struct dc_table_cursor *c, struct dc_err *err)
 {
     if (dc_table_cursor_check_cancelled(c, err) != 0)
         return -1;
-    return dc_table_reader_next(c->reader, &c->entry, err);
+    return c->lookup ? dc_table_lookup_next(c->lookup, &c->entry, &(uint64_t){0}, err)
+                     : dc_table_reader_next(c->reader, &c->entry, err);
 }
 
 void dc_table_cursor_close(struct dc_table_cursor *c)

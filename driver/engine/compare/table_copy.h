@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "archive/spool.h"
+#include "chain/table_lookup.h"
 #include "chain/table_reader.h"
 #include "decant/stage.h"
 
@@ -41,12 +42,16 @@ struct dc_table_cursor {
     const struct dc_table_copy *copy;
     uint64_t at;
     struct dc_table_reader *reader;
+    struct dc_table_lookup *lookup;     /* Borrowed. If set, it replaces the fields above. */
     const struct dc_table_entry *entry; /* NULL at the end. */
 };
 
 /* Opens a cursor at the first entry. Close it even after a failure. */
 int dc_table_cursor_open(struct dc_table_cursor *c, const struct dc_table_copy *copy,
                          struct dc_err *err);
+/* Like dc_table_cursor_open(), for a part of a table that has no local copy. */
+int dc_table_cursor_open_selection(struct dc_table_cursor *c, struct dc_table_lookup *lookup,
+                                   const struct dc_table_selection *s, struct dc_err *err);
 int dc_table_cursor_advance(struct dc_table_cursor *c, struct dc_err *err);
 /* Fails with DC_CANCELLED if the copy's `is_cancelled` is set. */
 int dc_table_cursor_check_cancelled(const struct dc_table_cursor *c, struct dc_err *err);

@@ -291,6 +291,7 @@ static enum dc_err_kind look_up(struct stored *s, const char *path, enum dc_tabl
                                 uint32_t *ret_entries)
 {
     const struct dc_table_ranges input = {.read = read_range, .arg = s, .key = s->key};
+    const struct dc_table_selection selection = {path, path, scope};
     DC_AUTO(dc_table_lookup_close_at) struct dc_table_lookup *t = NULL;
     dc_autofree uint64_t *blocks = NULL;
     const struct dc_table_entry *e;
@@ -305,7 +306,7 @@ static enum dc_err_kind look_up(struct stored *s, const char *path, enum dc_tabl
         dc_table_lookup_load_blocks(t, &blocks, &n, &err) != 0)
         return err.kind;
     assert_true(n == 2 && blocks[0] == 300 && blocks[1] == head.record.size - 300);
-    if (dc_table_lookup_select(t, path, scope, &err) != 0)
+    if (dc_table_lookup_select(t, &selection, &err) != 0)
         return err.kind;
     for (; dc_table_lookup_next(t, &e, &offset, &err) == 0 && e; ++*ret_entries)
         if (offset > 0)
@@ -341,6 +342,39 @@ TEST(a_lookup_reads_the_head_the_tail_and_its_own_pages)
     }
 }
 
+TEST(selections_find_every_entry_in_any_order)
+{
+    const struct table_spec spec = {.entries = 9000, .has_root = true};
+    DC_AUTO(free_stored) struct stored s = store_table(spec, NULL, DC_AGE_FILES);
+    const struct dc_table_ranges input = {.read = read_range, .arg = &s};
+    DC_AUTO(dc_table_lookup_close_at) struct dc_table_lookup *t = NULL;
+    struct dc_table_head head;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_table_lookup_open(&input, &head, &t, &err), 0);
+    /* First all in ascending order, and then ranges of three that overlap and descend. */
+    for (uint32_t step = 1; step < spec.entries + 1200; step++) {
+        const bool ascends = step < spec.entries;
+        const uint32_t first = ascends ? step : 2 * spec.entries - 3 - step;
+        const uint32_t last = ascends ? first : first + 2;
+        char paths[2][64];
+        const struct dc_table_selection selection = {paths[0], paths[1], DC_TABLE_ONE_ENTRY};
+        const struct dc_table_entry *e;
+        uint64_t offset;
+
+        (void)snprintf(paths[0], sizeof paths[0], "%s", make_entry(first).path);
+        (void)snprintf(paths[1], sizeof paths[1], "%s", make_entry(last).path);
+        assert_int_equal(dc_table_lookup_select(t, &selection, &err), 0);
+        for (uint32_t i = first; i <= last; i++) {
+            assert_int_equal(dc_table_lookup_next(t, &e, &offset, &err), 0);
+            assert_true(e && offset == UINT64_C(512) * i);
+            check_entry(e, i);
+        }
+        assert_true(dc_table_lookup_next(t, &e, &offset, &err) == 0 && !e);
+    }
+    assert_true(s.bytes < s.table.len + 64 * DC_KIB);
+}
+
 TEST(a_lookup_finds_any_changed_or_missing_byte)
 {
     const struct table_spec spec = {.entries = 20, .has_root = true};
@@ -360,6 +394,51 @@ TEST(a_lookup_finds_any_changed_or_missing_byte)
             s.table.data[i] ^= 0x10;
         }
     }
+}
+
+/* Flips a bit in the uncompressed `pages` or `blocks`, and keeps all checksums valid. */
+static bool edit_section(struct dc_buf *table, enum dc_table_section section, size_t bit)
+{
+    static char plain[4096], frame[4096];
+    struct dc_buf edited = DC_BUF(DC_GIB);
+    struct dc_table_head h;
+    struct dc_err err = {0};
+    size_t start;
+
+    assert_int_equal(dc_table_head_parse(table->data, &h, &start, &err), 0);
+    size_t at = start;
+    for (size_t i = 0; i < section; i++)
+        at += h.sections[i].len;
+    const size_t end = at + h.sections[section].len;
+    const size_t len = ZSTD_decompress(plain, sizeof plain, table->data + at, end - at);
+    assert_false(ZSTD_isError(len));
+    if (bit / 8 == len)
+        return false;
+    plain[bit / 8] = (char)(plain[bit / 8] ^ 1 << bit % 8);
+    const size_t stored = ZSTD_compress(frame, sizeof frame, plain, len, 1);
+    h.sections[section].len = stored;
+    assert_int_equal(dc_sha256_hex(frame, stored, h.sections[section].sha256, &err), 0);
+    assert_int_equal(dc_table_head_write(&h, &edited, &err), 0);
+    assert_true(dc_buf_add(&edited, table->data + start, at - start) &&
+                dc_buf_add(&edited, frame, stored) &&
+                dc_buf_add(&edited, table->data + end, table->len - end));
+    dc_buf_free(table);
+    *table = edited;
+    return true;
+}
+
+TEST(a_lookup_refuses_wrong_sections_with_valid_checksums)
+{
+    const struct table_spec spec = {.entries = 1500, .has_root = true};
+    DC_AUTO(free_stored) struct stored s = store_table(spec, NULL, DC_AGE_FILES);
+    uint32_t n;
+
+    for (enum dc_table_section i = DC_TABLE_PAGES; i <= DC_TABLE_BLOCKS; i++)
+        for (size_t bit = 0; edit_section(&s.table, i, bit); bit++) {
+            assert_int_equal(look_up(&s, "", DC_TABLE_SUBTREE, &n), DC_CORRUPT);
+            assert_true(edit_section(&s.table, i, bit));
+        }
+    assert_true(look_up(&s, "", DC_TABLE_SUBTREE, &n) == DC_OK && n == spec.entries);
 }
 
 TEST(a_lookup_refuses_unusable_tables)

@@ -16,6 +16,8 @@
  * The download of the table (source/backup/table.h) begins once the index has listed its
  * objects, and runs alongside the rest of the index and the first blocks.
  */
+#include "source/backup/chain.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -287,32 +289,57 @@ static enum dc_pull pull_blocks(struct source_chain *s, struct dc_span *span,
 
 /* --- The stage --- */
 
-static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+static enum dc_pull load_index(struct source_chain *s, struct dc_err *err)
 {
-    struct source_chain *s = (struct source_chain *)st;
-    enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
+    const enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
     bool has_head;
 
     if (got != DC_PULL_FAIL && s->src.table && s->index.n_blocks > 0)
         (void)table_download_poll(s->src.table, &has_head);
-    if (got == DC_PULL_END)
-        got = compare_earlier_indexes(s, err);
+    return got == DC_PULL_END ? compare_earlier_indexes(s, err) : got;
+}
+
+enum dc_pull dc_source_chain_load_index(struct dc_source *src,
+                                        const struct dc_chain_index **ret, struct dc_err *err)
+{
+    struct source_chain *s = (struct source_chain *)src;
+
+    *ret = &s->index;
+    return load_index(s, err);
+}
+
+static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+{
+    struct source_chain *s = (struct source_chain *)st;
+    const enum dc_pull got = load_index(s, err);
+
     if (got != DC_PULL_END)
         return got;
     return s->blocks || open_blocks(s, err) == 0 ? pull_blocks(s, span, err) : DC_PULL_FAIL;
 }
 
+static bool ends_block(struct source_chain *s, uint64_t off, uint64_t len)
+{
+    return len == UINT64_MAX ||
+           (!s->is_probe && len > 0 &&
+            (len == s->src.info.served_bytes - off || starts_block(&s->src, off + len)));
+}
+
 static int chain_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct source_chain *s = (struct source_chain *)st;
+    const bool is_at_block = s->src.has_info && starts_block(&s->src, off);
+    const size_t first = s->found_block;
 
-    if (!s->src.has_info || len != UINT64_MAX || !starts_block(&s->src, off))
+    if (!is_at_block || !ends_block(s, off, len))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a backup chain can only be read from a block boundary to its end");
+                       "a backup chain can only be read in whole blocks");
     dc_stage_close(dc_steal(s->blocks));
     s->reader = NULL;
     s->earlier_retries = s->src.retries;
-    s->from.block = s->found_block;
+    s->from.block = first;
+    if (!s->is_probe)
+        s->from.left = len;
     s->src.pulled = off;
     return 0;
 }

@@ -78,8 +78,8 @@ static bool is_wanted_whole(const struct dc_table_download *d)
     return d->access->options.table_use == DC_TABLE_USE_WHOLE;
 }
 
-static int open_object(struct dc_table_download *d, const char *reference, bool only_start,
-                       struct dc_err *err)
+static int open_reference(struct dc_table_download *d, const char *reference,
+                          struct dc_err *err)
 {
     const struct chain_access *a = d->access;
     dc_autofree char *url = dc_chain_object_version_url(a->spec->url, reference, NULL, err);
@@ -89,27 +89,42 @@ static int open_object(struct dc_table_download *d, const char *reference, bool 
     options.parallel_ranges = NULL;
     options.detects_overwrite = false;
     options.accepts_whole_file = options.denial_is_final = true;
+    return url ? chain_open_url(a, url, &options, a->waker, &d->object, err) : -1;
+}
+
+static int open_object(struct dc_table_download *d, const char *reference, bool only_start,
+                       struct dc_err *err)
+{
     d->len = 0;
     d->has_ended = false;
-    if (!url || chain_open_url(a, url, &options, a->waker, &d->object, err) != 0)
+    if (open_reference(d, reference, err) != 0)
         return -1;
     return only_start ? dc_stage_seek(&d->object->st, 0, DC_TABLE_HEAD_STORED, err) : 0;
+}
+
+/* Reads until *done is `len` or the object ends, and then returns DC_PULL_END. */
+static enum dc_pull read_object(struct dc_table_download *d, char *to, size_t len, size_t *done,
+                                struct dc_err *err)
+{
+    while (*done < len) {
+        struct dc_span span = {.buf = to + *done, .cap = len - *done};
+        const enum dc_pull got = chain_pull_bytes(d->object, &span, err);
+
+        if (got != DC_PULL_SPAN)
+            return got;
+        *done += (size_t)span.len;
+    }
+    return DC_PULL_END;
 }
 
 /* Fills d->start. Returns DC_PULL_END when done. */
 static enum dc_pull read_start(struct dc_table_download *d, struct dc_err *err)
 {
-    while (!d->has_ended && d->len < DC_TABLE_HEAD_STORED) {
-        struct dc_span span = {.buf = d->start + d->len, .cap = DC_TABLE_HEAD_STORED - d->len};
-        const enum dc_pull got = chain_pull_bytes(d->object, &span, err);
+    const enum dc_pull got = read_object(d, d->start, DC_TABLE_HEAD_STORED, &d->len, err);
 
-        if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
-            return got;
-        d->has_ended = got == DC_PULL_END;
-        d->len += d->has_ended ? 0 : (size_t)span.len;
-    }
+    d->has_ended = got == DC_PULL_END && d->len < DC_TABLE_HEAD_STORED;
     d->start[d->len] = '\0';
-    return DC_PULL_END;
+    return got;
 }
 
 /* --- The head --- */
@@ -263,4 +278,27 @@ enum dc_pull dc_source_pull_table(struct dc_source *src, struct dc_span *span,
     memcpy(span->buf, d->start + d->delivered, (size_t)span->len);
     d->delivered += (size_t)span->len;
     return DC_PULL_SPAN;
+}
+
+enum dc_pull dc_source_read_table(struct dc_source *src, uint64_t off, void *to, size_t len,
+                                  size_t *done, struct dc_err *err)
+{
+    struct dc_table_download *d = src->table;
+
+    if (!d->object) {
+        if (off < d->len) {
+            *done = DC_MIN(len, d->len - (size_t)off);
+            memcpy(to, d->start + off, *done);
+        }
+        if (*done == len || d->has_ended)
+            return DC_PULL_END;
+    }
+    const bool is_open =
+        d->object || (open_reference(d, d->reference, err) == 0 &&
+                      dc_stage_seek(&d->object->st, off + *done, len - *done, err) == 0);
+    const enum dc_pull got = is_open ? read_object(d, to, len, done, err) : DC_PULL_FAIL;
+
+    if (got != DC_PULL_WAIT)
+        close_object(d);
+    return got;
 }

@@ -43,6 +43,13 @@ const struct dc_backup_table *dc_source_find_table(struct dc_source *src, bool a
  */
 enum dc_pull dc_source_pull_table(struct dc_source *src, struct dc_span *span,
                                   struct dc_err *err);
+/*
+ * Reads `len` stored bytes at `off` of a table that is DC_TABLE_PRESENT, or fewer at its end.
+ * *done counts them, and must be 0 at first. Call it again after DC_PULL_WAIT, until it returns
+ * DC_PULL_END. Requires DC_TABLE_USE_HEAD.
+ */
+enum dc_pull dc_source_read_table(struct dc_source *src, uint64_t off, void *to, size_t len,
+                                  size_t *done, struct dc_err *err);
 
 /* --- For the source of a chain --- */
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/protect/backups/files.c - decant backups files and extract: read the tar archive of a
- * backed-up volume from start to end.
+ * cli/protect/backups/files.c - decant backups files and extract: list and save the files of a
+ * backed-up volume.
  *
- * The checksum can be verified only at the end, so an extracted file keeps a temporary name
- * until then.
+ * With a usable table of files, they read only what they need (member_reader.h), and otherwise
+ * the tar archive from start to end. Checksums can be verified only at the end, so an extracted
+ * file keeps a temporary name until then.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,6 +23,7 @@
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 #include "cli/protect/backups/extract_directory.h"
+#include "cli/protect/backups/member_reader.h"
 #include "cli/protect/backups/salvage.h"
 #include "copy/report.h"
 
@@ -31,6 +33,9 @@ struct reading {
     struct backups_manifests manifests;
     const json_t *volume;
     size_t lost_blocks; /* Number of damaged blocks that --salvage has skipped. */
+    struct backups_members members;
+    /* `decant backups files` has printed these entries from a table that then failed. */
+    uint64_t already_printed;
 
     /* The remaining fields are used only by `decant backups extract`. */
     char wanted[PATH_MAX];
@@ -43,9 +48,6 @@ struct reading {
      */
     enum { NOT_SEEN, LINKED, SAVED } found;
 };
-
-typedef int entry_fn(struct reading *r, struct dc_tar_entries *tar,
-                     const struct dc_tar_entry *e, struct dc_err *err);
 
 /* --- Reading the tar archive --- */
 
@@ -79,8 +81,33 @@ static int choose_volume(struct reading *r, struct dc_err *err)
     return 0;
 }
 
+/* Opens the store, chooses the volume, and looks for its table. */
+static int begin_reading(const struct backups_settings *s, const char *command,
+                         struct reading *r, struct dc_err *err)
+{
+    if (backups_open(s, command, &r->store, err) != 0 || choose_volume(r, err) != 0)
+        return -1;
+    return s->salvage ? 0
+                      : backups_members_open(&r->store, r->backup, r->volume, &r->members, err);
+}
+
+static enum copy_exit end_reading(struct reading *r, const struct dc_err *err)
+{
+    archive_entry_free(r->header);
+    backups_members_close(&r->members);
+    backups_manifests_done(&r->manifests);
+    return backups_end(&r->store, err);
+}
+
+static int fail_reading(struct dc_err *err)
+{
+    return err->kind == DC_CORRUPT
+               ? dc_wrap(err, "the volume is damaged; --salvage reads what is intact")
+               : -1;
+}
+
 /* Call `each` for every tar entry. `last` receives the path of the most recent entry. */
-static int read_tar(struct reading *r, const struct unpack_input *input, entry_fn *each,
+static int read_tar(struct reading *r, const struct unpack_input *input, backups_entry_fn *each,
                     char last[PATH_MAX], struct dc_err *err)
 {
     DC_AUTO(dc_tar_entries_close) struct dc_tar_entries *tar = NULL;
@@ -99,7 +126,7 @@ static int read_tar(struct reading *r, const struct unpack_input *input, entry_f
     return 0;
 }
 
-static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err)
+static int salvage_entries(struct reading *r, backups_entry_fn *each, struct dc_err *err)
 {
     DC_AUTO(backups_salvage_close) struct backups_salvage s = {0};
     const struct unpack_input input = {.next = backups_salvage_read, .arg = &s};
@@ -136,7 +163,7 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static int read_entries(struct reading *r, entry_fn *each, struct dc_err *err)
+static int read_entries(struct reading *r, backups_entry_fn *each, struct dc_err *err)
 {
     DC_AUTO(backups_volume_close) struct backups_volume v = {0};
     const struct unpack_input input = {.next = backups_volume_read, .arg = &v};
@@ -148,9 +175,7 @@ static int read_entries(struct reading *r, entry_fn *each, struct dc_err *err)
         backups_volume_unpack(&v, err) == 0 && read_tar(r, &input, each, last, err) == 0 &&
         (r->found == LINKED || backups_volume_read_rest(&v, err) == 0))
         return 0;
-    return err->kind == DC_CORRUPT
-               ? dc_wrap(err, "the volume is damaged; --salvage reads what is intact")
-               : -1;
+    return fail_reading(err);
 }
 
 /* Copy `path` to `ret` without a leading "./" or "/" and without trailing slashes. */
@@ -186,9 +211,10 @@ static json_t *path_to_json(const char *path)
     return exact ? exact : json_string(dc_escape_unprintable(path, escaped, sizeof escaped));
 }
 
-static int print_entry(struct reading *r, struct dc_tar_entries *tar,
-                       const struct dc_tar_entry *e, struct dc_err *err)
+static int print_entry(void *arg, struct dc_tar_entries *tar, const struct dc_tar_entry *e,
+                       struct dc_err *err)
 {
+    const struct reading *r = arg;
     char path[PATH_MAX], first[PATH_MAX], time[DC_RFC3339_SIZE], mode[8];
     const char *target = e->hard_link ? clean_path(e->hard_link, first) : e->symlink;
 
@@ -209,22 +235,51 @@ static int print_entry(struct reading *r, struct dc_tar_entries *tar,
     return ferror(stdout) ? dc_fail(err, DC_INTERNAL, errno, "write to standard output") : 0;
 }
 
+static int print_table_entry(void *arg, struct dc_tar_entries *tar,
+                             const struct dc_tar_entry *e, struct dc_err *err)
+{
+    struct reading *r = arg;
+
+    r->already_printed++;
+    return print_entry(r, tar, e, err);
+}
+
+static int print_tar_entry(void *arg, struct dc_tar_entries *tar, const struct dc_tar_entry *e,
+                           struct dc_err *err)
+{
+    struct reading *r = arg;
+
+    if (r->already_printed == 0)
+        return print_entry(r, tar, e, err);
+    r->already_printed--;
+    return 0;
+}
+
+static int print_entries(struct reading *r, struct dc_err *err)
+{
+    const struct backups_visitor printer = {print_table_entry, r};
+
+    if (r->members.table && backups_members_list(&r->members, printer, err) != 0)
+        return -1;
+    return r->members.table ? 0 : read_entries(r, print_tar_entry, err);
+}
+
 enum copy_exit backups_files(const struct backups_settings *s)
 {
     struct reading r = {0};
     struct dc_err err = {0};
 
-    if (backups_open(s, "files", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
-        (void)read_entries(&r, print_entry, &err);
-    backups_manifests_done(&r.manifests);
-    return backups_end(&r.store, &err);
+    if (begin_reading(s, "files", &r, &err) == 0)
+        (void)print_entries(&r, &err);
+    return end_reading(&r, &err);
 }
 
 /* --- decant backups extract --- */
 
-static int save_entry(struct reading *r, struct dc_tar_entries *tar,
-                      const struct dc_tar_entry *e, struct dc_err *err)
+static int save_entry(void *arg, struct dc_tar_entries *tar, const struct dc_tar_entry *e,
+                      struct dc_err *err)
 {
+    struct reading *r = arg;
     char path[PATH_MAX];
 
     const char *below =
@@ -266,24 +321,74 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     return 0;
 }
 
-static int save_hard_link_target(struct reading *r, struct dc_tar_entries *tar,
+static int save_hard_link_target(void *arg, struct dc_tar_entries *tar,
                                  const struct dc_tar_entry *e, struct dc_err *err)
 {
+    struct reading *r = arg;
+
     return backups_directory_add_linked(&r->directory, tar, e, err);
+}
+
+/* Calls `each` for at least the entries at these paths, which are as in the table. */
+static int read_paths(struct reading *r, const char **paths, size_t n,
+                      enum dc_table_scope scope, backups_entry_fn *each, struct dc_err *err)
+{
+    const struct backups_visitor visitor = {each, r};
+
+    if (r->members.table &&
+        backups_members_read(&r->members, paths, n, scope, visitor, err) != 0)
+        return fail_reading(err);
+    return r->members.table ? 0 : read_entries(r, each, err);
+}
+
+/* The directories above `path` decide whether the result is private. */
+static int observe_parents(struct reading *r, const char *path, struct dc_err *err)
+{
+    const struct backups_visitor visitor = {save_entry, r};
+
+    for (size_t len = 0; path[len] && r->members.table && !r->directory.has_closed_parent;
+         len += 1 + strcspn(path + len + 1, "/")) {
+        dc_autofree char *parent = dc_xstrndup(path, len);
+
+        if (backups_members_read_permissions(&r->members, parent, visitor, err) != 0)
+            return fail_reading(err);
+    }
+    return 0;
+}
+
+static int save_wanted(struct reading *r, struct dc_err *err)
+{
+    dc_autofree char *copy = dc_xstrdup(strcmp(r->wanted, ".") == 0 ? "" : r->wanted);
+    const char *path = copy; /* A hard link changes r->wanted. */
+
+    if (r->directory.to && observe_parents(r, path, err) != 0)
+        return -1;
+    return read_paths(r, &path, 1, DC_TABLE_SUBTREE, save_entry, err);
+}
+
+/* Saves the files outside the directory to which it has hard links. */
+static int save_hard_link_targets(struct reading *r, struct dc_err *err)
+{
+    /* Saving a target removes it from the original. */
+    dc_autojson json_t *links = dc_xcheck(json_copy(r->directory.links));
+    dc_autofree const char **paths = dc_xcheck(calloc(json_object_size(links), sizeof *paths));
+    size_t n = 0;
+
+    for (void *i = json_object_iter(links); i; i = json_object_iter_next(links, i))
+        paths[n++] = json_object_iter_key(i);
+    return read_paths(r, paths, n, DC_TABLE_ONE_ENTRY, save_hard_link_target, err);
 }
 
 static int find_file(struct reading *r, struct dc_err *err)
 {
     (void)clean_path(r->store.settings->file, r->wanted);
-    if (read_entries(r, save_entry, err) != 0)
+    if (save_wanted(r, err) != 0)
         return -1;
     if (r->directory.temporary_path)
-        return json_object_size(r->directory.links) > 0
-                   ? read_entries(r, save_hard_link_target, err)
-                   : 0;
+        return json_object_size(r->directory.links) > 0 ? save_hard_link_targets(r, err) : 0;
     if (r->found == LINKED) {
         r->found = NOT_SEEN;
-        if (read_entries(r, save_entry, err) != 0)
+        if (save_wanted(r, err) != 0)
             return -1;
     }
     if (r->found == SAVED)
@@ -336,7 +441,9 @@ static int extract_file(struct reading *r, struct dc_err *err)
                                         path_to_json(s->to)),
                               err);
     copy_print_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
-                    s->salvage ? "using only intact blocks" : "and verified");
+                    s->salvage         ? "using only intact blocks"
+                    : r->members.table ? "and verified; the rest of the volume was not checked"
+                                       : "and the whole volume is verified");
     return 0;
 }
 
@@ -372,9 +479,7 @@ enum copy_exit backups_extract(const struct backups_settings *s)
     struct reading r = {0};
     struct dc_err err = {0};
 
-    if (backups_open(s, "extract", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
+    if (begin_reading(s, "extract", &r, &err) == 0)
         (void)(strcmp(s->to, "-") == 0 ? print_file : extract_file)(&r, &err);
-    archive_entry_free(r.header);
-    backups_manifests_done(&r.manifests);
-    return backups_end(&r.store, &err);
+    return end_reading(&r, &err);
 }

@@ -83,7 +83,7 @@ OPTION(file, file, STRING, "file", "NAME",
        .alias = "path", .required = true);
 OPTION(to, to, STRING, "to", "FILE",
        "File or directory to create, which must not exist, or - for standard output. It "
-       "appears once the whole volume is read and verified.",
+       "appears once it is complete and verified.",
        .required = true);
 
 /* Options of delete and prune. */

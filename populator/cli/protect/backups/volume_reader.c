@@ -79,6 +79,13 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     return open_volume(store, b, volume, DC_TABLE_USE_NONE, ret, err);
 }
 
+int backups_volume_open_with_table(struct backups_store *store, const struct dc_backup *b,
+                                   const json_t *volume, struct backups_volume *ret,
+                                   struct dc_err *err)
+{
+    return open_volume(store, b, volume, DC_TABLE_USE_HEAD, ret, err);
+}
+
 void backups_volume_close(struct backups_volume *v)
 {
     dc_stage_close(v->top);

@@ -30,6 +30,10 @@ struct backups_volume {
  */
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
                         const json_t *volume, struct backups_volume *ret, struct dc_err *err);
+/* Like backups_volume_open(), but a chain's source also downloads the head of its table. */
+int backups_volume_open_with_table(struct backups_store *store, const struct dc_backup *b,
+                                   const json_t *volume, struct backups_volume *ret,
+                                   struct dc_err *err);
 /* Close the volume. `v` may be zeroed. */
 void backups_volume_close(struct backups_volume *v);
 
