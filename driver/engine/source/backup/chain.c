@@ -311,17 +311,28 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
     return s->blocks || open_blocks(s, err) == 0 ? pull_blocks(s, span, err) : DC_PULL_FAIL;
 }
 
+static bool ends_block(struct source_chain *s, uint64_t off, uint64_t len)
+{
+    return len == UINT64_MAX ||
+           (!s->is_probe && len > 0 &&
+            (len == s->src.info.served_bytes - off || starts_block(&s->src, off + len)));
+}
+
 static int chain_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct source_chain *s = (struct source_chain *)st;
+    const bool is_at_block = s->src.has_info && starts_block(&s->src, off);
+    const size_t first = s->found_block;
 
-    if (!s->src.has_info || len != UINT64_MAX || !starts_block(&s->src, off))
+    if (!is_at_block || !ends_block(s, off, len))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a backup chain can only be read from a block boundary to its end");
+                       "a backup chain can only be read in whole blocks");
     dc_stage_close(dc_steal(s->blocks));
     s->reader = NULL;
     s->earlier_retries = s->src.retries;
-    s->from.block = s->found_block;
+    s->from.block = first;
+    if (!s->is_probe)
+        s->from.left = len;
     s->src.pulled = off;
     return 0;
 }

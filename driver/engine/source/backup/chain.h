@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/backup/chain.h - lets a caller inspect a chain's index, and read only some blocks. */
+/*
+ * source/backup/chain.h - gives access to the index of a source from dc_source_chain_open().
+ * After that, the source can seek to any range of whole blocks, if it has `starts_block`.
+ */
 #pragma once
 #include "chain/index.h"
 #include "source/source.h"
