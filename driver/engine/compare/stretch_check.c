@@ -119,7 +119,7 @@ struct reduced_archive {
     char *zeros;
 };
 
-/* Zeros follow only once later input has arrived, which shows that the earlier one is intact. */
+/* Zeros follow once later input has arrived, which shows that the earlier input is intact. */
 static int read_reduced(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
 {
     struct reduced_archive *r = arg;

@@ -14,8 +14,8 @@
 struct unpack_input;
 
 /*
- * Opens the stage that decompresses the plan's wanted blocks, and verifies that each consists of
- * whole frames and has its planned length. `index` has only those blocks. Both are borrowed.
+ * Opens the stage that decompresses the plan's wanted blocks, and verifies that each consists
+ * of whole frames and has its planned length. `index` has only those blocks. Both are borrowed.
  */
 int dc_stretch_decoder_open(struct dc_stage *up, const struct dc_stretch_plan *plan,
                             const struct dc_chain_index *index,

@@ -3,8 +3,8 @@
  * compare/stretch_plan.h - finds the parts of a backup's archive that have not been compared
  * with a table yet. No I/O.
  *
- * A stretch begins and ends where a block and an entry begin together, so it is a tar archive of
- * its own. It is known if the same stored blocks have matched the same entries before. The
+ * A stretch begins and ends where a block and an entry begin together, so it is a tar archive
+ * of its own. It is known if the same stored blocks have matched the same entries before. The
  * reduced archive consists of the other stretches, and always of the last one.
  *
  * A large file is one stretch, even if little of it has changed. The checksum of its contents
