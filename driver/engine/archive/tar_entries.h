@@ -20,6 +20,11 @@ struct dc_tar_entry {
     uint32_t mode; /* Like st_mode. A hard link has no type bits. */
     int64_t uid, gid, size, modified_s;
     struct archive_entry *header; /* The same entry, with its attributes and ACLs. */
+    /*
+     * The offsets of its first header and of its data in the input. At the end, `header_at` is
+     * that of the end marker.
+     */
+    uint64_t header_at, data_at;
 };
 
 struct dc_tar_entries;
@@ -42,3 +47,10 @@ int dc_tar_entries_read(struct dc_tar_entries *t, const void **ret, size_t *ret_
                         uint64_t *ret_off, struct dc_err *err);
 /* Writes the current entry's contents into an empty file, preserving holes. */
 int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err);
+
+/* Passes every piece that is read or saved to `observer`, including the empty last one. */
+typedef void dc_tar_observer_fn(void *arg, const void *data, size_t len, uint64_t off);
+void dc_tar_entries_observe(struct dc_tar_entries *t, dc_tar_observer_fn *observer, void *arg);
+
+/* Returns a header's st_mode. libarchive's mode has an ACL's group entry in place of its mask. */
+uint32_t dc_tar_get_mode(struct archive_entry *e);

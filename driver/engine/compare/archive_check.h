@@ -32,11 +32,16 @@ struct dc_archive_check {
  */
 int dc_archive_check_open(struct dc_archive_check *c, const struct dc_table_copy *table,
                           bool is_resumed, struct dc_err *err);
+/* Like dc_archive_check_open(), for an archive that has only the selected entries. */
+int dc_archive_check_open_selection(struct dc_archive_check *c, struct dc_table_lookup *table,
+                                    const struct dc_table_selection *s, struct dc_err *err);
 void dc_archive_check_close(struct dc_archive_check *c); /* Accepts a zeroed struct. */
 
 /* These only collect differences. */
 int dc_archive_check_add_entry(struct dc_archive_check *c, struct archive_entry *e,
                                struct dc_err *err);
+/* Passes over the next n entries of the table, which the caller has compared in another way. */
+int dc_archive_check_skip_entries(struct dc_archive_check *c, uint64_t n, struct dc_err *err);
 /* Offsets must ascend. Gaps are holes. */
 void dc_archive_check_add_data(struct dc_archive_check *c, const void *data, size_t len,
                                uint64_t off);

@@ -85,9 +85,11 @@ static int advance_entry(struct dc_base_table *t, struct dc_err *err)
 
 int dc_base_table_rewind(struct dc_base_table *t, struct dc_err *err)
 {
+    const struct dc_table_selection all = {"", "", DC_TABLE_SUBTREE};
+
     t->number = 0;
     t->entry = NULL;
-    if (dc_table_lookup_select(t->lookup, "", DC_TABLE_SUBTREE, err) != 0)
+    if (dc_table_lookup_select(t->lookup, &all, err) != 0)
         return -1;
     return dc_table_lookup_next(t->lookup, &t->entry, &t->offset, err);
 }

@@ -31,7 +31,7 @@ struct dc_backup_table {
 
 /*
  * Returns the table of a source whose `table` is set, or NULL if the caller has to wait for the
- * source's waker. Call it after the source has delivered data.
+ * source's waker. Call it after the source has loaded its index or delivered data.
  *
  * If there is no usable table, `asks_marker` costs one or two requests. Without it, a table
  * may count as unreadable although it is missing, and nothing is known from the marker.
@@ -43,6 +43,13 @@ const struct dc_backup_table *dc_source_find_table(struct dc_source *src, bool a
  */
 enum dc_pull dc_source_pull_table(struct dc_source *src, struct dc_span *span,
                                   struct dc_err *err);
+/*
+ * Reads `len` stored bytes at `off` of a table that is DC_TABLE_PRESENT, or fewer at its end.
+ * *done counts them, and must be 0 at first. Call it again after DC_PULL_WAIT, until it returns
+ * DC_PULL_END. Requires DC_TABLE_USE_HEAD.
+ */
+enum dc_pull dc_source_read_table(struct dc_source *src, uint64_t off, void *to, size_t len,
+                                  size_t *done, struct dc_err *err);
 
 /* --- For the source of a chain --- */
 
