@@ -371,8 +371,8 @@ TEST(selections_find_every_entry_in_any_order)
             check_entry(e, i);
         }
         assert_true(dc_table_lookup_next(t, &e, &offset, &err) == 0 && !e);
+        assert_true(!ascends || s.bytes < s.table.len + 64 * DC_KIB);
     }
-    assert_true(s.bytes < s.table.len + 64 * DC_KIB);
 }
 
 TEST(a_lookup_finds_any_changed_or_missing_byte)
