@@ -15,7 +15,6 @@
 #include "base/err.h"
 #include "base/system/required_memory.h"
 #include "compare/archive_check.h"
-#include "source/backup/chain.h"
 #include "source/backup/table.h"
 
 /* Reading this much of the archive between two members is cheaper than another request. */
@@ -57,17 +56,14 @@ static int load_index(struct backups_members *m, struct backups_store *store,
 {
     /* The manifests of a full backup may specify its data object instead. */
     dc_autojson json_t *indexed = dc_xcheck(json_deep_copy(volume));
-    enum dc_pull got;
 
     if (!dc_chain_is_index(dc_json_text_or_empty(volume, "object")))
         dc_json_put(indexed, "object",
                     json_sprintf("%s" DC_CHAIN_ENDING, dc_json_text_or_empty(volume, "name")));
     if (backups_volume_open_with_table(store, b, indexed, &m->chain, err) != 0)
         return -1;
-    while ((got = dc_source_chain_load_index(m->chain.source, &m->index, err)) == DC_PULL_WAIT)
-        if (await_source(m, err) != 0)
-            return -1;
-    return got == DC_PULL_END ? 0 : -1;
+    m->index = m->chain.index;
+    return 0;
 }
 
 /*
