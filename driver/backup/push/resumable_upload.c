@@ -26,11 +26,7 @@ enum {
 #define UPLOAD_CALL(u, OP, ...) \
     DC_PREFIX_CALL((u)->prefix, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
 
-/*
- * Clears the error if the store merely refused the request. Outages, cancellation and lack of
- * memory remain errors.
- */
-static int ignore_permanent_error(struct dc_err *err)
+int dc_upload_ignore_refusal(struct dc_err *err)
 {
     if ((err->kind == DC_REMOTE && dc_err_http_status(err) != STATUS_NOT_IMPLEMENTED) ||
         err->kind == DC_TIMEOUT || err->kind == DC_CANCELLED || err->kind == DC_NO_MEMORY)
@@ -70,7 +66,7 @@ static int check_age(const struct dc_resumable_upload *u, int64_t begun_ms, stru
     struct dc_object object;
 
     if (dc_prefix_stat_object(u->prefix, u->name, &object, err) != 0)
-        return err->kind == DC_NOT_FOUND ? ignore_permanent_error(err) : -1;
+        return err->kind == DC_NOT_FOUND ? dc_upload_ignore_refusal(err) : -1;
     if (object.modified_ms / 1000 < begun_ms / 1000)
         return 0;
     return dc_fail(err, DC_EXISTS, 0, "the upload is older than the object");
@@ -114,7 +110,7 @@ int dc_resumable_upload_find(struct dc_resumable_upload *u, struct dc_err *err)
         return 0;
     u->cannot_resume = rc != 0 || (err->kind != DC_EXISTS && err->kind != DC_NOT_FOUND);
     dc_multipart_done(&u->upload);
-    return ignore_permanent_error(err);
+    return dc_upload_ignore_refusal(err);
 }
 
 bool dc_resumable_upload_has_part(const struct dc_resumable_upload *u,
@@ -153,7 +149,7 @@ static int abort_listed(void *arg, const struct dc_object *o, struct dc_err *err
     u->upload.id = o->name;
     return dc_store_run(&UPLOAD_CALL(u, ABORT), NULL, NULL, err) == 0
                ? 0
-               : ignore_permanent_error(err);
+               : dc_upload_ignore_refusal(err);
 }
 
 int dc_resumable_upload_abort_all(const struct dc_store_prefix *f, const char *name,
@@ -163,7 +159,7 @@ int dc_resumable_upload_abort_all(const struct dc_store_prefix *f, const char *n
 
     return dc_store_run(&UPLOAD_CALL(&u, LIST_UPLOADS), abort_listed, &u, err) == 0
                ? 0
-               : ignore_permanent_error(err);
+               : dc_upload_ignore_refusal(err);
 }
 
 static bool is_different_object(const struct dc_object *made, const struct dc_object *shown)
@@ -184,7 +180,7 @@ static int check_visible(const struct dc_resumable_upload *u, const struct dc_ob
     const bool is_shown = dc_prefix_stat_object(u->prefix, u->name, &shown, err) == 0;
 
     if (!is_shown && err->kind != DC_NOT_FOUND)
-        return ignore_permanent_error(err);
+        return dc_upload_ignore_refusal(err);
     if (is_shown && !is_different_object(made, &shown))
         return 0;
     dc_err_clear(err);

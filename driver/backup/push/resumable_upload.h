@@ -42,6 +42,12 @@ int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,
 /* Returns whether the store rejected a part, or the list of parts, as invalid or too large. */
 bool dc_upload_is_refused(const struct dc_err *err);
 
+/*
+ * Clears the error and returns 0 if the store merely refused a request. Outages, cancellation
+ * and lack of memory remain errors.
+ */
+int dc_upload_ignore_refusal(struct dc_err *err);
+
 /* Aborts the upload on a best-effort basis, giving up after a few seconds. */
 void dc_resumable_upload_abort(struct dc_resumable_upload *u);
 

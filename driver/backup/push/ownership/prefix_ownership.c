@@ -17,6 +17,7 @@
 #include "decant/log.h"
 #include "decant/logging.h"
 #include "push/ownership/object_lock.h"
+#include "push/ownership/object_removal.h"
 #include "push/ownership/owned_versions.h"
 #include "push/resumable_upload.h"
 #include "push/store_prefix.h"
@@ -463,16 +464,6 @@ static int fail_to_remove(const struct removal_state *r, struct dc_err *err)
 }
 
 /*
- * Returns whether the object is written by multipart upload. Metadata objects take a single
- * request.
- */
-static bool uses_multipart_upload(const char *name)
-{
-    return !dc_backup_is_manifests(name) && !dc_ends_with(name, DC_CHAIN_ENDING) &&
-           !dc_ends_with(name, DC_BACKUP_ETAGS);
-}
-
-/*
  * Deletes the restore test result, which no marker lists. Its versions remain if the bucket
  * locks all objects by default.
  */
@@ -526,18 +517,14 @@ static int remove_objects(struct removal_state *r, struct dc_err *err)
 
     for (const char *at = r->text; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
         dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
-        if (!dc_prefix_is_plain_name(name))
+        if (!dc_backup_is_manifests(name))
             continue;
-        const bool is_manifests = dc_backup_is_manifests(name);
-        if (dc_prefix_remove_object(r->prefix, name, err) != 0 ||
-            (uses_multipart_upload(name) &&
-             dc_resumable_upload_abort_all(r->prefix, name, err) != 0) ||
-            (is_manifests && count_objects(r, err) != 0))
+        if (dc_prefix_remove_object(r->prefix, name, err) != 0 || count_objects(r, err) != 0)
             return -1;
-        if (is_manifests && r->found.has_manifests)
+        if (r->found.has_manifests)
             return fail_to_remove(r, err);
     }
-    if (count_objects(r, err) != 0)
+    if (dc_remove_volume_objects(r->prefix, r->text, err) != 0 || count_objects(r, err) != 0)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
@@ -626,7 +613,7 @@ static int remove_own_versions(struct removal_state *r, const struct dc_own_vers
             continue;
         if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
             dc_prefix_list(r->prefix, name, add_delete_marker, r, err) != 0 ||
-            (uses_multipart_upload(name) &&
+            (dc_uses_multipart_upload(name) &&
              dc_resumable_upload_abort_all(r->prefix, name, err) != 0))
             return -1;
         *ret_count += had;
