@@ -17,19 +17,15 @@ static bool is_owned(const struct dc_adoption *w, const struct dc_backup *b)
            (is_listed || dc_backup_is_of_schedule(b->name, w->schedule));
 }
 
-/* Returns whether b should be adopted. `is_ours` must already be set for all later backups. */
+/* Returns whether b should be adopted. The bases of others' later backups are marked. */
 static bool should_adopt(const struct dc_catalogue *c, const struct dc_adoption *w,
                          const struct dc_backup *b)
 {
-    const bool unmarked = b->has_manifests && !json_object_get(b->objects, DC_BACKUP_OWNER);
+    const bool unmarked = b->has_manifests && !dc_directory_find(b->objects, DC_BACKUP_OWNER);
 
-    if (!dc_backup_is_of_schedule(b->name, w->schedule) ||
-        !dc_names_contain(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner))
-        return false;
-    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (!later->is_ours && dc_backup_is_finished(later) && dc_backup_depends_on(later, b))
-            return false;
-    return true;
+    return dc_backup_is_of_schedule(b->name, w->schedule) &&
+           dc_names_contain(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner) &&
+           !dc_backup_is_marked(c, b);
 }
 
 /*
@@ -39,18 +35,20 @@ static bool should_adopt(const struct dc_catalogue *c, const struct dc_adoption 
 int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
                        struct dc_err *err)
 {
+    dc_catalogue_clear_marks(c);
     for (size_t i = c->n; i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
         const struct dc_reservation taking = {.owner = wanted->owner,
                                               .owner_name = wanted->owner_name,
                                               .replaces = b->owner.owner};
+        const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
 
         b->is_ours = is_owned(wanted, b);
-        if (b->is_ours || !should_adopt(c, wanted, b))
-            continue;
-        const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
-        if (dc_owner_take_over(&prefix, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
+        if (!b->is_ours && should_adopt(c, wanted, b) &&
+            dc_owner_take_over(&prefix, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
             return dc_wrap(err, "adopt %s", b->name);
+        if (!b->is_ours && dc_backup_is_finished(b))
+            dc_catalogue_mark_bases(c, b);
     }
     return 0;
 }

@@ -2,8 +2,6 @@
 /* catalogue/catalogue.c - lists the backups below one url, and puts them in order. */
 #include "catalogue/catalogue.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,10 +14,9 @@
 #include "chain/index.h"
 #include "chain/manifests_header.h"
 #include "push/store_prefix.h"
+#include "store/concurrent_calls.h"
 #include "store/directory/directory.h"
 
-/* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
-#define OBJECTS_MAX  400000u
 #define LEVELS_MAX   16u
 #define NAME_SIZE    (DC_CHAIN_NAME + 32)
 #define SCHEDULE_MAX 200 /* Snapshot names truncate the schedule name to this length. */
@@ -95,12 +92,6 @@ bool dc_backup_shares_schedule(const char *name, const char *other)
     return len == dc_backup_schedule_len(other) && strncmp(name, other, len) == 0;
 }
 
-bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *earlier)
-{
-    return (a->needs_unknown && earlier < a) ||
-           dc_json_strings_contain(a->needs, earlier->name);
-}
-
 struct dc_store_prefix dc_catalogue_prefix(const struct dc_catalogue *c,
                                            const struct dc_backup *backup)
 {
@@ -120,22 +111,12 @@ char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path)
 
 struct listing {
     struct dc_catalogue *catalogue;
-    unsigned count;
     bool is_below; /* The versions in a subdirectory are being listed. */
 };
 
 static bool identifies_backup(const char *name)
 {
     return dc_backup_is_manifests(name) || dc_ends_with(name, DC_BACKUP_PUSH);
-}
-
-static int count_object(struct listing *l, struct dc_err *err)
-{
-    if (++l->count <= OBJECTS_MAX)
-        return 0;
-    return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "%s: the backups at this URL contain more than %u objects",
-                   dc_prefix_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
 }
 
 /*
@@ -164,14 +145,13 @@ static int record_nested_backup(struct listing *l, const char *path, struct dc_e
     if (json_object_setn_new_nocheck(json_object_getn(all, path, prefix_len), backup,
                                      schedule_len, json_string_nocheck(backup)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    return count_object(l, err);
+    return 0;
 }
 
 static int record_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const char *path = o->name;
     struct listing *l = arg;
-    json_t *directories = l->catalogue->directories;
     const char *slash = strchr(path, '/'), *name = slash ? slash + 1 : path;
     char directory[NAME_SIZE];
 
@@ -181,18 +161,11 @@ static int record_object(void *arg, const struct dc_object *o, struct dc_err *er
         return record_nested_backup(l, path, err);
     if (!dc_prefix_is_plain_name(name) || (slash && !dc_prefix_is_listed_name(directory)))
         return 0;
-    if (count_object(l, err) != 0)
-        return -1;
-    if ((json_object_get(directories, directory) ||
-         dc_json_put(directories, directory, json_object())) &&
-        dc_json_put(json_object_get(directories, directory), name,
-                    json_pack("{so* so* sI sI}", "etag",
-                              o->etag[0] ? json_string(o->etag) : NULL, "archived",
-                              o->is_archived ? json_true() : NULL, "size",
-                              (json_int_t)DC_MIN(o->size, (uint64_t)INT64_MAX), "modified",
-                              (json_int_t)(o->modified_ms / 1000))))
-        return 0;
-    return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    struct dc_directory *d =
+        dc_listing_add(&l->catalogue->listing, directory, strlen(directory));
+
+    return d && dc_directory_put(d, name, o) ? 0
+                                             : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
 }
 
 /*
@@ -224,18 +197,16 @@ static bool is_volume_object(const char *name)
 }
 
 /* Fills *ret from a directory's listing. Returns false if the directory is not a backup. */
-static bool describe_directory(const char *directory, json_t *objects, struct dc_backup *ret)
+static bool describe_directory(const struct dc_directory *d, struct dc_backup *ret)
 {
-    struct dc_backup b = {.name = directory,
-                          .objects = objects,
-                          .held = json_object_get(objects, DC_BACKUP_HOLD)};
-    const bool is_owned = json_object_get(objects, DC_BACKUP_OWNER);
-    const int64_t named_s = dc_retention_parse_name_time(directory);
-    const char *name;
-    json_t *object;
+    struct dc_backup b = {
+        .name = d->name, .objects = d, .held = dc_directory_find(d, DC_BACKUP_HOLD)};
+    const bool is_owned = dc_directory_find(d, DC_BACKUP_OWNER);
+    const int64_t named_s = dc_retention_parse_name_time(d->name);
 
-    json_object_foreach (objects, name, object) {
-        const int64_t modified_s = dc_json_int(object, "modified");
+    dc_directory_foreach (d, object) {
+        const char *name = object->name;
+        const int64_t modified_s = object->modified_s;
 
         if (!b.has_manifests && strcmp(name, DC_BACKUP_DRILL_FILE) != 0)
             b.stored_s =
@@ -251,14 +222,14 @@ static bool describe_directory(const char *directory, json_t *objects, struct dc
         b.encrypted = b.encrypted || dc_ends_with(name, DC_AGE_ENDING);
         b.is_incremental |= dc_ends_with(name, DC_CHAIN_CHANGES) ||
                             dc_ends_with(name, DC_CHAIN_CHANGES DC_AGE_ENDING);
-        b.is_archived |= is_volume_object(name) && dc_json_bool(object, "archived");
+        b.is_archived |= is_volume_object(name) && object->is_archived;
         if (is_volume_object(name))
-            b.bytes += (uint64_t)dc_json_int(object, "size");
+            b.bytes += object->size;
     }
     b.is_pushed &= !is_owned && !b.has_manifests;
     /* Go by the manifests, since unrelated .age files may be in the directory. */
     if (b.has_manifests)
-        b.encrypted = json_object_get(objects, DC_BACKUP_MANIFESTS_AGE);
+        b.encrypted = dc_directory_find(d, DC_BACKUP_MANIFESTS_AGE);
     /*
      * Use the earlier time: copying a bucket resets the object dates, and the name may come
      * from a wrong clock.
@@ -270,37 +241,100 @@ static bool describe_directory(const char *directory, json_t *objects, struct dc
      * copy, and is ignored.
      */
     if (b.is_pushed)
-        return directory[0] != '\0';
-    return dc_chain_is_name(directory) && (is_owned || b.has_index || b.has_manifests);
+        return d->name[0] != '\0';
+    return dc_chain_is_name(d->name) && (is_owned || b.has_index || b.has_manifests);
 }
 
-int dc_catalogue_list(const struct dc_store_prefix *top, const char *only,
+int dc_catalogue_list(const struct dc_store_prefix *top, const char *scope,
                       struct dc_catalogue *ret, struct dc_err *err)
 {
     struct listing l = {.catalogue = ret};
-    const char *directory;
-    char prefix[NAME_SIZE] = "";
-    json_t *objects;
 
-    if (only)
-        (void)snprintf(prefix, sizeof prefix, "%s/", only);
-    *ret = (struct dc_catalogue){.top = *top,
-                                 .only = only,
-                                 .directories = json_object(),
-                                 .nested_backups = json_object()};
+    *ret = (struct dc_catalogue){.top = *top, .nested_backups = json_object()};
+    (void)snprintf(ret->scope, sizeof ret->scope, "%s", scope ? scope : "");
     if ((top->reads_oldest_version
-             ? dc_prefix_list_versions(top, prefix, record_version, &l, err)
+             ? dc_prefix_list_versions(top, ret->scope, record_version, &l, err)
              : dc_store_run(
-                   &DC_PREFIX_CALL(top, LIST, prefix, .deep = true, .levels = LEVELS_MAX),
+                   &DC_PREFIX_CALL(top, LIST, ret->scope, .deep = true, .levels = LEVELS_MAX),
                    record_object, &l, err)) != 0)
         return -1;
-    ret->backups = calloc(json_object_size(ret->directories) + 1, sizeof *ret->backups);
+    ret->backups = calloc(ret->listing.n + 1, sizeof *ret->backups);
     if (!ret->backups)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    json_object_foreach (ret->directories, directory, objects)
-        ret->n += describe_directory(directory, objects, &ret->backups[ret->n]);
+    for (size_t i = 0; i < ret->listing.n; i++)
+        ret->n += describe_directory(ret->listing.directories[i], &ret->backups[ret->n]);
     dc_catalogue_sort(ret);
     return 0;
+}
+
+int dc_catalogue_list_schedule(const struct dc_store_prefix *top, const char *schedule,
+                               struct dc_catalogue *ret, struct dc_err *err)
+{
+    char scope[NAME_SIZE];
+
+    (void)snprintf(scope, sizeof scope, "%.*s-", SCHEDULE_MAX, schedule);
+    return dc_catalogue_list(top, dc_chain_is_name(schedule) ? scope : NULL, ret, err);
+}
+
+/* --- Listing the bases of a backup --- */
+
+/* The credentials may be limited to the prefix of the backup itself. */
+static int record_base(void *arg, struct dc_store_call *call, struct dc_err *err)
+{
+    struct listing *l = arg;
+
+    if (call->err.kind == DC_DENIED) {
+        dc_listing_find(&l->catalogue->listing, call->name, strlen(call->name) - 1)->is_denied =
+            true;
+        return 0;
+    }
+    *err = call->err;
+    for (size_t i = 0; err->kind == DC_OK && i < call->n_entries; i++)
+        (void)(call->op == DC_STORE_LIST ? record_object : record_version)(l, &call->entries[i],
+                                                                           err);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+int dc_catalogue_list_bases(struct dc_catalogue *c, const struct dc_chain_index *index,
+                            struct dc_err *err)
+{
+    if (!c->scope[0])
+        return 0;
+    dc_autofree struct dc_store_call *calls = calloc(index->n_objects + 1, sizeof *calls);
+    dc_autofree char(*paths)[NAME_SIZE] = calloc(index->n_objects + 1, sizeof *paths);
+    size_t n = 0;
+
+    if (!calls || !paths)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    for (unsigned i = 0; i < index->n_objects; i++) {
+        const char *reference = index->objects[i].reference;
+
+        if (!dc_starts_with(reference, "../"))
+            continue;
+        const char *name = reference + strlen("../");
+        const size_t len = strcspn(name, "/");
+
+        if (dc_starts_with(name, c->scope) || dc_listing_find(&c->listing, name, len))
+            continue;
+        if (!dc_listing_add(&c->listing, name, len))
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+        (void)snprintf(paths[n], sizeof *paths, "%.*s/", (int)len, name);
+        calls[n] = DC_PREFIX_CALL(&c->top, LIST, paths[n]);
+        calls[n++].op = c->top.reads_oldest_version ? DC_STORE_LIST_VERSIONS : DC_STORE_LIST;
+    }
+    return dc_store_run_concurrently(calls, n, record_base, &(struct listing){c, true}, err);
+}
+
+/* --- Finding backups --- */
+
+/* Records the positions of some backups. If that fails, dc_catalogue_find() searches. */
+static void record_positions(struct dc_catalogue *c, size_t first, size_t end)
+{
+    for (size_t i = first; c->positions && i < end; i++)
+        if (json_object_set_new_nocheck(c->positions, c->backups[i].name,
+                                        json_integer((json_int_t)i)) != 0)
+            json_decref(dc_steal(c->positions));
+    json_decref(dc_steal(c->groups));
 }
 
 int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_err *err)
@@ -312,6 +346,7 @@ int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_er
     c->backups = all;
     all[c->n++] = (struct dc_backup){
         .name = name, .time_s = dc_retention_parse_name_time(name), .state = DC_BACKUP_GONE};
+    record_positions(c, c->n - 1, c->n);
     return 0;
 }
 
@@ -327,17 +362,51 @@ void dc_catalogue_done(struct dc_catalogue *c)
         json_decref(c->backups[i].needs);
     }
     free(c->backups);
-    json_decref(c->directories);
+    dc_prefetch_done(&c->prefetch);
+    dc_listing_done(&c->listing);
+    json_decref(c->positions);
+    json_decref(c->groups);
     json_decref(c->nested_backups);
     *c = (struct dc_catalogue){0};
 }
 
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name)
 {
-    for (size_t i = 0; i < c->n; i++)
+    const json_t *position = json_object_get(c->positions, name);
+
+    for (size_t i = 0; !c->positions && i < c->n; i++)
         if (strcmp(c->backups[i].name, name) == 0)
             return &c->backups[i];
-    return NULL;
+    return position ? &c->backups[json_integer_value(position)] : NULL;
+}
+
+/* --- Marking the bases of backups --- */
+
+void dc_catalogue_mark_bases(struct dc_catalogue *c, const struct dc_backup *b)
+{
+    const json_t *name;
+    size_t i;
+
+    if (b->needs_unknown)
+        c->n_marked = DC_MAX(c->n_marked, (size_t)(b - c->backups));
+    json_array_foreach (b->needs, i, name) {
+        struct dc_backup *base = dc_catalogue_find(c, json_string_value(name));
+
+        if (base && base != b)
+            base->is_marked_as_base = true;
+    }
+}
+
+void dc_catalogue_clear_marks(struct dc_catalogue *c)
+{
+    c->n_marked = 0;
+    dc_catalogue_foreach (c, b)
+        b->is_marked_as_base = false;
+}
+
+bool dc_backup_is_marked(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    return b->is_marked_as_base || b < c->backups + c->n_marked;
 }
 
 /* --- Sorting --- */
@@ -359,10 +428,16 @@ static int compare_backups(const void *first, const void *second)
 /* Returns the position of backup i's last dependency if that comes after i, otherwise i. */
 static size_t find_last_needed(const struct dc_catalogue *c, size_t i)
 {
-    for (size_t k = c->n; json_array_size(c->backups[i].needs) > 0 && --k > i;)
-        if (dc_json_strings_contain(c->backups[i].needs, c->backups[k].name))
-            return k;
-    return i;
+    const struct dc_backup *last = &c->backups[i];
+    const json_t *name;
+    size_t k;
+
+    json_array_foreach (c->backups[i].needs, k, name) {
+        const struct dc_backup *base = dc_catalogue_find(c, json_string_value(name));
+
+        last = base && base > last ? base : last;
+    }
+    return (size_t)(last - c->backups);
 }
 
 void dc_catalogue_sort(struct dc_catalogue *c)
@@ -371,6 +446,9 @@ void dc_catalogue_sort(struct dc_catalogue *c)
     size_t moves = c->n * DC_CHAIN_OBJECTS_MAX;
 
     qsort(c->backups, c->n, sizeof *c->backups, compare_backups);
+    json_decref(c->positions);
+    c->positions = json_object();
+    record_positions(c, 0, c->n);
     for (size_t i = 0; i < c->n && moves > 0;) {
         const size_t to = find_last_needed(c, i);
         const struct dc_backup moved = c->backups[i];
@@ -381,6 +459,7 @@ void dc_catalogue_sort(struct dc_catalogue *c)
         }
         memmove(&c->backups[i], &c->backups[i + 1], (to - i) * sizeof moved);
         c->backups[to] = moved;
+        record_positions(c, i, to + 1);
         moves--;
     }
 }

@@ -3,7 +3,7 @@
  * catalogue/catalogue.h - the backups under a URL, reconstructed from the bucket's contents
  * alone. See chain/backup_names.h for the layout.
  *
- *   catalogue.c    lists all objects and orders the backups
+ *   catalogue.c    lists the objects and orders the backups
  *   manifests.c    loads a backup's manifests
  *   read_backup.c  derives a backup's state from its marker, manifests, drill file and indexes
  *
@@ -16,6 +16,9 @@
 #include "age/keys.h"
 #include "base/text/json.h"
 #include "catalogue/drill_file.h"
+#include "catalogue/listing.h"
+#include "catalogue/prefetch.h"
+#include "chain/index.h"
 #include "push/ownership/prefix_ownership.h"
 #include "push/store_prefix.h"
 
@@ -37,10 +40,9 @@ enum dc_backup_state {
 
 /* One backup in the catalogue. All times are Unix times. */
 struct dc_backup {
-    const char *name; /* The name of the backup's directory. */
-    /* Borrowed map from object name to {"size", "modified", "etag", "archived"}. */
-    json_t *objects;
-    int64_t time_s;   /* Best estimate of the snapshot's time. */
+    const char *name;                   /* The name of the backup's directory. */
+    const struct dc_directory *objects; /* NULL if the backup is gone. */
+    int64_t time_s;                     /* Best estimate of the snapshot's time. */
     int64_t stored_s; /* When the manifests were written or, without them, the newest object. */
     uint64_t bytes;   /* Total size of the volume data and indexes in this directory. */
     bool has_manifests, held, encrypted;
@@ -85,6 +87,8 @@ struct dc_backup {
 
     /* --- Retention (see catalogue/retention_decision.h) --- */
     bool is_ours;
+    bool is_marked_as_base;    /* See dc_catalogue_mark_bases(). */
+    bool is_needed_by_earlier; /* Set by dc_prune_each(). */
     /* Static text giving the reason to keep the backup, or NULL if it has expired. */
     const char *keep_reason;
     unsigned periods; /* The periods that it represents, such as DC_KEPT_DAILY. */
@@ -92,8 +96,7 @@ struct dc_backup {
 
 struct dc_catalogue {
     struct dc_store_prefix top;
-    /* Map from directory name to its objects. "" is the URL's own directory. */
-    json_t *directories;
+    struct dc_listing listing; /* The directory "" is the URL's own. */
     /*
      * Map from each subdirectory with nested backups to a map from their schedules to one
      * backup's name. The schedule is "" for names without a timestamp.
@@ -103,10 +106,17 @@ struct dc_catalogue {
     size_t n;
     /* The URL points at a single backup rather than at a directory of backups. */
     bool is_in_backup;
-    const char *only; /* The only backup directory that was listed, or NULL for all. */
+    /* Only the directories whose names start with this have been searched for backups. */
+    char scope[DC_CHAIN_NAME + 2];
     /* With `reads_oldest_version`, the version of the manifests that the user selected. */
     const char *manifests_version;
     unsigned outages; /* Reads that failed with a server or network error. */
+
+    json_t *positions;   /* Map from each backup's name to its position. */
+    json_t *groups;      /* See catalogue/groups.h. */
+    size_t n_marked;     /* This many of the oldest backups are all marked as bases. */
+    size_t cached_bytes; /* The total size of the texts added to `cached_objects`. */
+    struct dc_prefetch prefetch;
 };
 
 #define dc_catalogue_foreach(c, b) \
@@ -115,11 +125,18 @@ struct dc_catalogue {
 /* --- catalogue.c. Adding or sorting invalidates pointers to backups. --- */
 
 /*
- * Lists the backups in the subdirectories of `top`. If `only` (borrowed) is not NULL, lists
- * just that one. Call dc_catalogue_done() even after a failure.
+ * Lists the backups in the subdirectories of `top`. A `scope` other than NULL limits that to the
+ * paths that start with it, such as "NAME/". Other backups may depend on those in a scope, so
+ * deleting requires all. Call dc_catalogue_done() even after a failure.
  */
-int dc_catalogue_list(const struct dc_store_prefix *top, const char *only,
+int dc_catalogue_list(const struct dc_store_prefix *top, const char *scope,
                       struct dc_catalogue *ret, struct dc_err *err);
+/* Like dc_catalogue_list(), with a scope that includes all backups of the schedule. */
+int dc_catalogue_list_schedule(const struct dc_store_prefix *top, const char *schedule,
+                               struct dc_catalogue *ret, struct dc_err *err);
+/* Adds the directories outside the scope that an index references to the listing. */
+int dc_catalogue_list_bases(struct dc_catalogue *c, const struct dc_chain_index *index,
+                            struct dc_err *err);
 void dc_catalogue_done(struct dc_catalogue *c); /* Accepts a zeroed struct. */
 
 /* Adds a DC_BACKUP_GONE entry for a backup that has disappeared. name is borrowed. */
@@ -146,9 +163,12 @@ size_t dc_backup_schedule_len(const char *name);
 bool dc_backup_is_of_schedule(const char *name, const char *schedule);
 bool dc_backup_shares_schedule(const char *name, const char *other);
 /*
- * Returns whether a may use blocks stored in `earlier`. Both must belong to the same catalogue.
+ * Marks the backups whose blocks b may use. Marking from the newest backup to the oldest shows
+ * in one pass which ones are needed.
  */
-bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *earlier);
+void dc_catalogue_mark_bases(struct dc_catalogue *c, const struct dc_backup *b);
+void dc_catalogue_clear_marks(struct dc_catalogue *c);
+bool dc_backup_is_marked(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
  * Describes the damage found by reading the catalogue or by a restore test (drill). Returns ""
  * if none is known.
@@ -192,7 +212,19 @@ int dc_catalogue_load_manifests(const struct dc_catalogue *c, struct dc_backup *
  */
 int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
                               struct dc_err *err);
+/*
+ * Reads just enough to identify the latest finished backup of a schedule, and then sorts. The
+ * schedule "" has the backups without a timestamp in their names.
+ */
+int dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule, struct dc_err *err);
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup, struct dc_err *err);
+typedef bool dc_backup_filter_fn(const void *arg, const struct dc_backup *b);
+/*
+ * Reads the backups that `wants` accepts, newest first and with concurrent requests. `wants` is
+ * called some time before a backup is read, and may be NULL to accept all.
+ */
+int dc_catalogue_read_many(struct dc_catalogue *c, dc_backup_filter_fn *wants, const void *arg,
+                           struct dc_err *err);
 /*
  * Fails if every backup read so far was unreadable, which points to the credentials or the
  * store.

@@ -426,8 +426,10 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
     struct sibling s;
 
     *ret = NULL;
-    if (dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0 ||
-        read_backups_without_siblings(c, w, err) != 0)
+    /* A backup that the user has selected is not compared with the earlier ones. */
+    if (w->chosen[0] ? dc_catalogue_read_latest(c, w->schedule, err) != 0
+                     : dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0 ||
+                           read_backups_without_siblings(c, w, err) != 0)
         return -1;
     struct dc_backup *b =
         w->chosen[0] ? dc_catalogue_find(c, w->chosen) : choose_by_siblings(c, w, &s);
@@ -445,6 +447,8 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
     if (b && !has_volume(b, w)) {
         rest.up_to = b->name;
         b = NULL;
+        if (dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0)
+            return -1;
     }
     if ((b ? check_usable(c, w, b, err) : find_latest(c, &rest, &b, err)) != 0 ||
         check_own_latest(c, w, b, err) != 0)

@@ -12,6 +12,9 @@
 #include "base/time/clock.h"
 #include "base/time/retention.h"
 
+/* The descriptions of more histories would not fit into DC_CANDIDATES_SIZE. */
+#define CANDIDATES_MAX 10u
+
 struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volume)
 {
     return dc_lineage_parse(json_string_value(json_object_get(b->lineages, volume)));
@@ -153,7 +156,7 @@ bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backu
     unsigned lines = 0;
 
     ret[0] = '\0';
-    for (size_t i = (size_t)(b - c->backups) + 1; i-- > 0;) {
+    for (size_t i = (size_t)(b - c->backups) + 1; i-- > 0 && lines < CANDIDATES_MAX;) {
         const struct dc_backup *other = &c->backups[i];
 
         if (!is_candidate(other, b, volume) || is_superseded(c, other, b, volume))

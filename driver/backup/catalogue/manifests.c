@@ -17,6 +17,7 @@
 #define IMPORT_VERSION IMPORT_GROUP "v1alpha1\n"
 
 struct manifests_state {
+    const struct dc_catalogue *catalogue;
     struct dc_store_prefix prefix;
     struct dc_backup *backup;
     char *text; /* Text of the first valid version. */
@@ -65,9 +66,11 @@ static int open_version(struct manifests_state *o, struct dc_object version, str
 {
     dc_autobuf struct dc_buf stored = DC_BUF(DC_MIB);
     DC_AUTO(dc_secret_free) char *text = NULL;
+    const char *name = dc_backup_manifests_name(o->backup);
 
-    if (dc_prefix_load(&o->prefix, dc_backup_manifests_name(o->backup), version.version,
-                       &stored, err) != 0)
+    if ((version.version[0] ? dc_prefix_load(&o->prefix, name, version.version, &stored, err)
+                            : dc_prefetch_load(&o->catalogue->prefetch, &o->prefix,
+                                               o->backup->objects, name, &stored, err)) != 0)
         return -1;
     if (decrypt_and_verify(o, &stored, &text, err) != 0) {
         if (err->kind != DC_DENIED && err->kind != DC_CORRUPT && err->kind != DC_UNSUPPORTED)
@@ -120,8 +123,10 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
                                 char **ret, struct dc_err *flaw, struct dc_err *err)
 {
     DC_AUTO(free_manifests_state)
-    struct manifests_state o = {
-        .prefix = dc_catalogue_prefix(c, backup), .backup = backup, .versions = DC_BUF(DC_KIB)};
+    struct manifests_state o = {.catalogue = c,
+                                .prefix = dc_catalogue_prefix(c, backup),
+                                .backup = backup,
+                                .versions = DC_BUF(DC_KIB)};
 
     *ret = NULL;
     if (open_candidate_versions(c, &o, err) != 0)

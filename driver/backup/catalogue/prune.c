@@ -11,14 +11,23 @@
 int dc_prune_each(struct dc_catalogue *c, const struct dc_prune_policy *k, dc_prune_fn *visit,
                   void *arg, struct dc_err *err)
 {
+    dc_catalogue_clear_marks(c);
+    /* Two pushed backups can depend on each other, through different volumes. */
+    dc_catalogue_foreach (c, b) {
+        b->is_needed_by_earlier = dc_backup_is_marked(c, b);
+        dc_catalogue_mark_needed(k, c, b);
+    }
+    dc_catalogue_clear_marks(c);
     for (size_t i = c->n; i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
         enum dc_prune_decision turn = DC_PRUNE_KEEP;
 
         if (!b->keep_reason)
-            turn = dc_backup_has_dependents(k, c, b) ? DC_PRUNE_NEEDED : DC_PRUNE_DELETE;
+            turn = b->is_needed_by_earlier || dc_backup_is_marked(c, b) ? DC_PRUNE_NEEDED
+                                                                        : DC_PRUNE_DELETE;
         if (b->state != DC_BACKUP_GONE && visit(arg, b, turn, err) != 0)
             return -1;
+        dc_catalogue_mark_needed(k, c, b);
     }
     return 0;
 }
@@ -28,14 +37,12 @@ static int remove_backup(const struct dc_catalogue *c, const struct dc_backup *b
 {
     const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     const struct dc_removal wanted = {.owner = b->owner.owner, .records_intent = true};
-    const char *name;
-    json_t *object;
 
     if (!b->is_pushed)
         return dc_owner_remove(&prefix, DC_BACKUP_OWNER, &wanted, ret, err);
-    json_object_foreach (b->objects, name, object)
-        if (dc_ends_with(name, DC_BACKUP_PUSH) && !ret->keep_reason[0] &&
-            dc_owner_remove(&prefix, name, &wanted, ret, err) != 0)
+    dc_directory_foreach (b->objects, o)
+        if (dc_ends_with(o->name, DC_BACKUP_PUSH) && !ret->keep_reason[0] &&
+            dc_owner_remove(&prefix, o->name, &wanted, ret, err) != 0)
             return -1;
     return 0;
 }

@@ -39,6 +39,11 @@
 #define OUTAGES_MAX   2u
 #define KEPT_TEXT_MAX (16 * DC_KIB)
 #define GZIP_MAGIC    0x1f
+#define BATCH_BACKUPS 64u
+/* The cache has no room for more. */
+#define KEPT_TEXTS_MAX (8 * DC_MIB)
+/* How far the clock that dates a marker may be ahead of the one that dates the objects. */
+#define CLOCK_ERROR_S (24 * 3600)
 
 /* Appends a name to the array, unless it is invalid or already present. */
 static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
@@ -68,7 +73,8 @@ static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, con
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     for (size_t i = 0; i < DC_LEN(paths) && paths[i]; i++) {
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(paths[i], "/"), paths[i]);
-        if ((dc_chain_is_name(name) || (name[0] && json_object_get(c->directories, name))) &&
+        if ((dc_chain_is_name(name) ||
+             (name[0] && dc_listing_has_directory(&c->listing, name))) &&
             strcmp(name, b->name) != 0 && !dc_json_strings_contain(b->needs, name) &&
             json_array_append_new(b->needs, json_string(name)) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
@@ -77,11 +83,11 @@ static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, con
 }
 
 /* Returns the listing entry of the object VOLUME + ENDING, or NULL. */
-static const json_t *find_object(const struct dc_backup *b, const char *volume,
-                                 const char *ending, char ret_name[NAME_SIZE])
+static const struct dc_listed_object *find_object(const struct dc_backup *b, const char *volume,
+                                                  const char *ending, char ret_name[NAME_SIZE])
 {
     (void)snprintf(ret_name, NAME_SIZE, "%s%s", volume, ending);
-    return json_object_get(b->objects, ret_name);
+    return dc_directory_find(b->objects, ret_name);
 }
 
 /* Records a problem and the resulting state, unless one is already recorded. */
@@ -132,20 +138,27 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
 {
     const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
 
-    if (!json_object_get(b->objects, object))
+    if (!dc_directory_find(b->objects, object))
         return 0;
     const char *known = json_string_value(json_object_get(b->cached_objects, object));
     if (known)
         return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (dc_prefix_read(&prefix, object, ret, err) != 0)
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+    if (dc_prefetch_load(&c->prefetch, &prefix, b->objects, object, &text, err) != 0)
         return tolerate_read_error(c, b, err);
+    *ret = dc_buf_steal(&text);
+    if (!*ret)
+        return dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
     if (dc_is_newer_format(*ret)) {
         free(dc_steal(*ret));
         mark_newer(b);
         return 0;
     }
-    if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX)
+    if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX &&
+        c->cached_bytes < KEPT_TEXTS_MAX) {
         (void)dc_json_put(b->cached_objects, object, json_string(*ret));
+        c->cached_bytes += strlen(*ret);
+    }
     return 0;
 }
 
@@ -198,7 +211,7 @@ static int parse_marker(const struct dc_catalogue *c, struct dc_backup *b, const
      * Anyone could have added encrypted manifests next to the plain ones that the marker lists.
      * If a key is given, though, only encrypted manifests count.
      */
-    if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
+    if (!c->top.key && dc_directory_find(b->objects, DC_BACKUP_MANIFESTS) &&
         dc_marker_has_object(mark, DC_BACKUP_MANIFESTS))
         b->encrypted = false;
     for (const char *at = mark; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
@@ -219,13 +232,11 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
     static const char *const endings[] = {DC_CHAIN_ENDING, DC_CHAIN_CHANGES,
                                           DC_CHAIN_CHANGES DC_AGE_ENDING};
     const size_t n_endings = b->is_pushed ? 1 : DC_LEN(endings);
-    const char *name;
-    json_t *object;
 
-    json_object_foreach (b->objects, name, object)
+    dc_directory_foreach (b->objects, o)
         for (size_t i = 0; i < n_endings; i++)
-            if (dc_ends_with(name, endings[i]) &&
-                add_name(b->volumes, name, strlen(name) - strlen(endings[i]), err) != 0)
+            if (dc_ends_with(o->name, endings[i]) &&
+                add_name(b->volumes, o->name, strlen(o->name) - strlen(endings[i]), err) != 0)
                 return -1;
     return 0;
 }
@@ -272,7 +283,7 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
     if (resolve_record(c, b, index, text, err) != 0 ||
         (text && parse_push_marker(b, marker, text, err) != 0))
         return -1;
-    if (json_object_get(b->objects, index))
+    if (dc_directory_find(b->objects, index))
         return 0;
     if (add_dependency(c, b, b->record.since, err) != 0)
         return -1;
@@ -285,13 +296,12 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
 static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     char marker[NAME_SIZE];
-    const char *name;
-    json_t *item;
+    const json_t *item;
     size_t i;
 
     b->is_being_deleted = true;
-    json_object_foreach (b->objects, name, item)
-        if (dc_ends_with(name, DC_BACKUP_PUSH) && read_push_marker(c, b, name, err) != 0)
+    dc_directory_foreach (b->objects, o)
+        if (dc_ends_with(o->name, DC_BACKUP_PUSH) && read_push_marker(c, b, o->name, err) != 0)
             return -1;
     b->is_being_deleted &= b->pushes != NULL;
     json_array_foreach (b->volumes, i, item)
@@ -314,20 +324,6 @@ static int read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_er
     if (mark && b->owner.owner[0] && parse_marker(c, b, mark, err) != 0)
         return -1;
     return json_array_size(b->volumes) > 0 ? 0 : find_unmarked_volumes(b, err);
-}
-
-int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
-                              struct dc_err *err)
-{
-    for (size_t i = c->n; i-- > 0 && n > 0;) {
-        if (schedule && !dc_backup_is_of_schedule(c->backups[i].name, schedule))
-            continue;
-        if (read_marker(c, &c->backups[i], err) != 0)
-            return -1;
-        n--;
-    }
-    dc_catalogue_sort(c);
-    return 0;
 }
 
 /* --- The manifests --- */
@@ -414,13 +410,17 @@ static void free_index_head(struct index_head *h)
     dc_chain_index_done(&h->index);
 }
 
-static int load_index_head(const struct dc_store_prefix *f, const char *name, uint64_t size,
-                           struct index_head *h, struct dc_err *err)
+static int load_index_head(const struct dc_catalogue *c, const struct dc_backup *b,
+                           const struct dc_listed_object *listed, struct index_head *h,
+                           struct dc_err *err)
 {
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
+    const uint64_t size = listed->size;
+
     while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
            h->damage.kind == DC_OK) {
         h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
-        if (dc_prefix_read_range(f, name, NULL, &h->range, err) != 0)
+        if (dc_prefetch_read(&c->prefetch, &prefix, listed, &h->range, err) != 0)
             return -1;
     }
     if (h->damage.kind == DC_OK && (h->range.end == size || h->index.n_blocks == 0))
@@ -431,18 +431,18 @@ static int load_index_head(const struct dc_store_prefix *f, const char *name, ui
 
 /*
  * A listing does not follow symbolic links, so this looks up an object that it lacks. Sets *ret
- * to a new listing entry if the object exists.
+ * to the object's size if it exists.
  */
-static int describe_linked_object(const struct dc_catalogue *c, const char *path, json_t **ret,
-                                  struct dc_err *err)
+static int measure_linked_object(const struct dc_catalogue *c, const char *path, int64_t *ret,
+                                 struct dc_err *err)
 {
     struct dc_store_call call = DC_PREFIX_CALL(&c->top, STAT, path);
 
     if (call.store->type != &dc_store_directory)
         return 0;
     if (dc_store_run(&call, NULL, NULL, err) == 0) {
-        *ret = json_pack("{sI}", "size", (json_int_t)call.object.size);
-        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+        *ret = (int64_t)call.object.size;
+        return 0;
     }
     if (err->kind != DC_NOT_FOUND)
         return -1;
@@ -461,31 +461,42 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     const char *directory = slash ? strchr(o->reference, '/') + 1 : b->name;
     const size_t len = slash ? (size_t)(slash - directory) : strlen(directory);
     const char *name = slash ? slash + 1 : o->reference;
-    const json_t *objects = json_object_getn(c->directories, directory, len);
-    const json_t *listed = json_object_get(objects, name);
+    const struct dc_directory *objects = dc_listing_find(&c->listing, directory, len);
+    const struct dc_listed_object *listed = dc_directory_find(objects, name);
+    int64_t size = listed ? (int64_t)listed->size : -1;
     char path[2 * NAME_SIZE];
 
     (void)snprintf(path, sizeof path, "%.*s/%s", (int)len, directory, name);
-    dc_autojson json_t *linked = NULL;
-    if (!listed && describe_linked_object(c, path, &linked, err) != 0)
+    if (objects && objects->is_denied)
+        return add_dependency(c, b, path, err);
+    if (!listed && measure_linked_object(c, path, &size, err) != 0)
         return -1;
-    listed = listed ? listed : linked;
     /*
      * When reading oldest versions, the index may refer to a newer version than the listed one.
      */
-    const bool differs =
-        (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.reads_oldest_version;
+    const bool differs = (uint64_t)size != o->size && !c->top.reads_oldest_version;
 
-    b->is_archived |= dc_json_bool(listed, "archived");
-    if (!listed && (objects || !c->only))
+    b->is_archived |= listed && listed->is_archived;
+    if (size < 0)
         record_problem(b, DC_BACKUP_DAMAGED, "it needs %.*s/%s, which is missing", (int)len,
                        directory, name);
-    else if (listed && differs)
+    else if (differs)
         record_problem(b, DC_BACKUP_DAMAGED,
                        "it needs %.*s/%s to be %" PRIu64
                        " bytes long, but its size is %" PRId64,
-                       (int)len, directory, name, o->size, dc_json_int(listed, "size"));
+                       (int)len, directory, name, o->size, size);
     return add_dependency(c, b, path, err);
+}
+
+static int check_objects(struct dc_catalogue *c, struct dc_backup *b,
+                         const struct dc_chain_index *index, struct dc_err *err)
+{
+    if (dc_catalogue_list_bases(c, index, err) != 0)
+        return -1;
+    for (unsigned i = 0; i < index->n_objects; i++)
+        if (check_object(c, b, &index->objects[i], err) != 0)
+            return -1;
+    return 0;
 }
 
 /*
@@ -523,9 +534,8 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     struct index_head h = {
         .range.take = parse_head,
         .parser = {.index = &h.index, .key = b->encrypted ? c->top.key : NULL}};
-    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     char name[NAME_SIZE], whole[NAME_SIZE];
-    const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
+    const struct dc_listed_object *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
 
     if (!listed) {
         /*
@@ -536,8 +546,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
             (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
             return 0;
         record_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
-    } else if (load_index_head(&prefix, name, (uint64_t)dc_json_int(listed, "size"), &h, err) !=
-               0) {
+    } else if (load_index_head(c, b, listed, &h, err) != 0) {
         if (err->kind == DC_UNSUPPORTED) {
             b->is_archived = true;
             dc_err_clear(err);
@@ -553,10 +562,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
             mark_newer(b);
         record_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
     } else {
-        for (unsigned i = 0; i < h.index.n_objects; i++)
-            if (check_object(c, b, &h.index.objects[i], err) != 0)
-                return -1;
-        return 0;
+        return check_objects(c, b, &h.index, err);
     }
     return read_etags(c, b, volume, err);
 }
@@ -585,14 +591,12 @@ static void parse_drill_file(struct dc_backup *b, const char *text)
     b->drill = drill;
 }
 
-int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+static int read_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *drill = NULL;
     const json_t *volume;
     size_t i;
 
-    if (b->needs || !b->objects)
-        return 0;
     b->missing = json_array();
     b->needs = json_array();
     if (!b->needs)
@@ -631,6 +635,148 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     return 0;
 }
 
+/* --- Reading several backups --- */
+
+enum depth { MARKERS, EVERYTHING };
+
+/* Returns how many bytes reading the backup takes from the start of the object, or 0. */
+static uint64_t get_wanted_bytes(const struct dc_backup *b, const struct dc_listed_object *o,
+                                 enum depth depth)
+{
+    if (json_object_get(b->cached_objects, o->name))
+        return 0;
+    if (strcmp(o->name, DC_BACKUP_OWNER) == 0)
+        return b->volumes ? 0 : DC_MIB;
+    if (depth == MARKERS)
+        return 0;
+    if (strcmp(o->name, DC_BACKUP_DRILL_FILE) == 0 || dc_ends_with(o->name, DC_BACKUP_PUSH))
+        return DC_MIB;
+    if (b->summary)
+        return 0;
+    if (dc_ends_with(o->name, DC_CHAIN_ENDING))
+        return DC_MIN(o->size, INDEX_PIECE);
+    return dc_backup_is_manifests(o->name) ? DC_MIB : 0;
+}
+
+static bool is_unread(const struct dc_backup *b, enum depth depth)
+{
+    return b->objects && !(depth == MARKERS ? b->volumes : b->needs);
+}
+
+static int read_batch(struct dc_catalogue *c, struct dc_backup *const *batch, size_t n,
+                      enum depth depth, struct dc_err *err)
+{
+    if (dc_prefetch_fetch(&c->prefetch, &c->top, err) != 0)
+        return -1;
+    for (size_t i = 0; i < n; i++)
+        if ((depth == MARKERS ? read_marker : read_backup)(c, batch[i], err) != 0)
+            return -1;
+    return 0;
+}
+
+/* Reads the wanted backups from `end` down to `first`, in batches that are fetched at once. */
+static int read_range(struct dc_catalogue *c, struct dc_backup *first, struct dc_backup *end,
+                      enum depth depth, dc_backup_filter_fn *wants, const void *arg,
+                      struct dc_err *err)
+{
+    struct dc_backup *batch[BATCH_BACKUPS];
+    size_t n = 0;
+
+    for (struct dc_backup *b = end; b > first;) {
+        b--;
+        if (!is_unread(b, depth) || (wants && !wants(arg, b)))
+            continue;
+        if (n == 0)
+            dc_prefetch_done(&c->prefetch);
+        batch[n++] = b;
+        dc_directory_foreach (b->objects, o)
+            dc_prefetch_add(&c->prefetch, b->objects, o, get_wanted_bytes(b, o, depth));
+        if (n < BATCH_BACKUPS && !dc_prefetch_is_due(&c->prefetch))
+            continue;
+        if (read_batch(c, batch, n, depth, err) != 0)
+            return -1;
+        n = 0;
+    }
+    return n > 0 ? read_batch(c, batch, n, depth, err) : 0;
+}
+
+int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    return read_range(c, b, b + 1, EVERYTHING, NULL, NULL, err);
+}
+
+int dc_catalogue_read_many(struct dc_catalogue *c, dc_backup_filter_fn *wants, const void *arg,
+                           struct dc_err *err)
+{
+    return read_range(c, c->backups, c->backups + c->n, EVERYTHING, wants, arg, err);
+}
+
+int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
+{
+    if (dc_catalogue_read_many(c, NULL, NULL, err) != 0)
+        return -1;
+    dc_catalogue_sort(c);
+    return dc_catalogue_check_access(c, err);
+}
+
+static bool is_of_schedule(const void *schedule, const struct dc_backup *b)
+{
+    return !schedule || dc_backup_is_of_schedule(b->name, schedule);
+}
+
+int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
+                              struct dc_err *err)
+{
+    struct dc_backup *end = c->backups + c->n, *first = end;
+
+    while (n > 0 && first > c->backups)
+        n -= is_of_schedule(schedule, --first);
+    if (read_range(c, first, end, MARKERS, is_of_schedule, schedule, err) != 0)
+        return -1;
+    dc_catalogue_sort(c);
+    return 0;
+}
+
+struct latest_search {
+    const char *schedule;
+    int64_t started_s; /* When some finished backup of the schedule began, or 0. */
+};
+
+/*
+ * Backups are ordered by the time in their markers, and none is stored before it begins. Copying
+ * a bucket only makes the objects look newer, which means that more backups are read.
+ */
+static bool may_be_latest(const void *arg, const struct dc_backup *b)
+{
+    const struct latest_search *s = arg;
+
+    return dc_backup_is_finished(b) && is_of_schedule(s->schedule, b) &&
+           (b->stored_s == 0 || b->stored_s + CLOCK_ERROR_S >= s->started_s);
+}
+
+int dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule, struct dc_err *err)
+{
+    struct latest_search s = {.schedule = schedule};
+    struct dc_backup *end = c->backups + c->n;
+
+    while (end > c->backups && !may_be_latest(&s, end - 1))
+        end--;
+    if (end == c->backups)
+        return 0;
+    /* Pushes have a marker for each volume, and the oldest ones only show their bases. */
+    const enum depth depth = end[-1].is_pushed || !schedule[0] ? EVERYTHING : MARKERS;
+
+    if (read_range(c, end - 1, end, depth, NULL, NULL, err) != 0)
+        return -1;
+    s.started_s = end[-1].record.time_s;
+    if (read_range(c, c->backups, end, depth, may_be_latest, &s, err) != 0)
+        return -1;
+    dc_catalogue_sort(c);
+    return 0;
+}
+
+/* --- Access --- */
+
 int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err)
 {
     if (b->state == DC_BACKUP_NEEDS_KEY)
@@ -653,15 +799,6 @@ int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err)
         refused = b;
     }
     return refused ? dc_backup_check_access(refused, err) : 0;
-}
-
-int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
-{
-    dc_catalogue_foreach (c, b)
-        if (dc_catalogue_read(c, b, err) != 0)
-            return -1;
-    dc_catalogue_sort(c);
-    return dc_catalogue_check_access(c, err);
 }
 
 /*

@@ -10,6 +10,7 @@
  */
 #include "catalogue/read_cache.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <zstd.h>
@@ -21,6 +22,8 @@
 #define TEXT_MAX (16 * DC_MIB)
 /* The cache and the list of backups must fit into one 1 MiB message. */
 #define PACKED_MAX (256 * DC_KIB)
+/* The hashes of more backups would not fit. */
+#define ENTRIES_MAX 4096u
 
 static bool make_scope(const struct dc_catalogue *c, char ret[DC_SHA256_HEX + 1])
 {
@@ -30,36 +33,30 @@ static bool make_scope(const struct dc_catalogue *c, char ret[DC_SHA256_HEX + 1]
     return dc_sha256_hex(key, strlen(key), ret + 1, &(struct dc_err){0}) == 0;
 }
 
+/* The hold and the restore test result do not affect dependent backups. */
+enum stamp { ALL_OBJECTS, WITHOUT_HOLD_AND_DRILL };
+
 /*
  * Hashes a listing. Returns NULL if an object has no ETag, since a change could then go
  * unnoticed.
  */
-static json_t *hash_listing(json_t *objects)
+static json_t *hash_listing(const struct dc_backup *b, enum stamp stamp)
 {
-    dc_autofree char *text = objects ? dc_json_text(objects) : NULL;
+    dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
     char hex[DC_SHA256_HEX];
-    const char *name;
-    json_t *object;
 
-    json_object_foreach (objects, name, object)
-        if (!json_object_get(object, "etag"))
+    dc_directory_foreach (b->objects, o) {
+        if (stamp == WITHOUT_HOLD_AND_DRILL && (strcmp(o->name, DC_BACKUP_HOLD) == 0 ||
+                                                strcmp(o->name, DC_BACKUP_DRILL_FILE) == 0))
+            continue;
+        if (!dc_listed_object_etag(o)[0] ||
+            !dc_buf_addf(&text, "%s %" PRIu64 " %" PRId64 " %d %s\n", o->name, o->size,
+                         o->modified_s, o->is_archived, dc_listed_object_etag(o)))
             return NULL;
-    return text && dc_sha256_hex(text, strlen(text), hex, &(struct dc_err){0}) == 0
+    }
+    return dc_sha256_hex(text.data, text.len, hex, &(struct dc_err){0}) == 0
                ? json_stringn(hex, 32)
                : NULL;
-}
-
-/*
- * Hashes the listing without the hold and the restore test result, which do not affect
- * dependent backups.
- */
-static json_t *hash_data_listing(const struct dc_backup *b)
-{
-    dc_autojson json_t *objects = json_copy(b->objects);
-
-    (void)json_object_del(objects, DC_BACKUP_HOLD);
-    (void)json_object_del(objects, DC_BACKUP_DRILL_FILE);
-    return hash_listing(objects);
 }
 
 static json_t *unpack_summary(const void *data, size_t len)
@@ -91,8 +88,8 @@ void dc_summary_apply(struct dc_catalogue *c, const void *data, size_t len)
 
     dc_catalogue_foreach (c, b) {
         json_t *entry = json_object_get(entries, b->name);
-        dc_autojson json_t *all = entry ? hash_listing(b->objects) : NULL;
-        dc_autojson json_t *stamp = entry ? hash_data_listing(b) : NULL;
+        dc_autojson json_t *all = entry ? hash_listing(b, ALL_OBJECTS) : NULL;
+        dc_autojson json_t *stamp = entry ? hash_listing(b, WITHOUT_HOLD_AND_DRILL) : NULL;
 
         b->cached_objects = json_equal(all, json_object_get(entry, "all"))
                                 ? json_incref(json_object_get(entry, "texts"))
@@ -112,8 +109,8 @@ static json_t *make_entry(const struct dc_backup *b)
     const bool is_passed_on = b->state == DC_BACKUP_UNREAD && b->summary;
 
     return json_pack(
-        "{so sO so sO* ss sI}", "all", hash_listing(b->objects), "texts", b->cached_objects,
-        "data", hash_data_listing(b), "needs",
+        "{so sO so sO* ss sI}", "all", hash_listing(b, ALL_OBJECTS), "texts", b->cached_objects,
+        "data", hash_listing(b, WITHOUT_HOLD_AND_DRILL), "needs",
         is_passed_on  ? json_object_get(b->summary, "needs")
         : is_complete ? b->needs
                       : NULL,
@@ -121,14 +118,13 @@ static json_t *make_entry(const struct dc_backup *b)
         is_passed_on ? (json_int_t)dc_json_int(b->summary, "losses") : (json_int_t)b->losses);
 }
 
-void *dc_summary_make(const struct dc_catalogue *c, size_t *ret_len)
+/* Packs the entries of the n newest backups. */
+static void *pack_summary(const struct dc_catalogue *c, const char *scope, size_t n,
+                          size_t *ret_len)
 {
-    char scope[DC_SHA256_HEX + 1];
-
-    if (!make_scope(c, scope))
-        return NULL;
     dc_autojson json_t *summary = json_pack("{s{}}", scope);
-    dc_catalogue_foreach (c, b)
+
+    for (const struct dc_backup *b = c->backups + c->n - n; b < c->backups + c->n; b++)
         if (b->objects && b->state != DC_BACKUP_GONE)
             (void)json_object_set_new(json_object_get(summary, scope), b->name, make_entry(b));
     dc_autofree char *text = summary ? dc_json_text(summary) : NULL,
@@ -140,4 +136,16 @@ void *dc_summary_make(const struct dc_catalogue *c, size_t *ret_len)
         return NULL;
     *ret_len = len;
     return dc_steal(packed);
+}
+
+void *dc_summary_make(const struct dc_catalogue *c, size_t *ret_len)
+{
+    char scope[DC_SHA256_HEX + 1];
+    void *packed = NULL;
+
+    if (!make_scope(c, scope))
+        return NULL;
+    for (size_t n = DC_MIN(c->n, (size_t)ENTRIES_MAX); !packed && n > 0; n = n * 2 / 3)
+        packed = pack_summary(c, scope, n, ret_len);
+    return packed;
 }

@@ -14,7 +14,7 @@
 void dc_summary_apply(struct dc_catalogue *c, const void *data, size_t len);
 
 /*
- * Serialises the cache for the next run. Returns a malloc'ed buffer, or NULL if it is too large
- * or memory runs out.
+ * Serialises the cache for the next run, with as many of the newest backups as fit. Returns a
+ * malloc'ed buffer, or NULL if there is nothing to cache or memory runs out.
  */
 void *dc_summary_make(const struct dc_catalogue *c, size_t *ret_len);

@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "catalogue/groups.h"
 #include "catalogue/lineage.h"
 #include "catalogue/source_id.h"
 
@@ -50,19 +51,36 @@ static bool is_later_copy(const struct dc_catalogue *c, const struct dc_backup *
            dc_backup_descends_from(c, other, b, volume);
 }
 
-static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
-                           const char *volume)
-{
-    dc_catalogue_foreach (c, other)
-        if (is_later_copy(c, other, b, volume))
-            return true;
-    return false;
-}
-
 /* A drill or "decant backups verify" has read all of it. */
 static bool is_verified(const struct dc_backup *b)
 {
     return b->drill.restored_s > 0;
+}
+
+/*
+ * Searches a group for a later copy, beginning with the backup after b, which usually is one.
+ * A volume that was pushed again may also have one in an earlier backup.
+ */
+static bool has_later_copy_in(const struct dc_catalogue *c, enum dc_group_kind kind,
+                              const struct dc_backup *b, const char *volume)
+{
+    const struct dc_group g = dc_group_of_volume(c, kind, b, volume);
+    const size_t first = dc_group_count_up_to(&g, b);
+
+    for (size_t i = 0; i < g.n; i++) {
+        const struct dc_backup *other = dc_group_get(&g, (first + i) % g.n);
+
+        if ((kind != DC_GROUP_VERIFIED || (is_verified(other) && !other->is_archived)) &&
+            is_later_copy(c, other, b, volume))
+            return true;
+    }
+    return false;
+}
+
+static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
+                           const char *volume)
+{
+    return has_later_copy_in(c, DC_GROUP_GOOD, b, volume);
 }
 
 /*
@@ -76,12 +94,19 @@ static struct dc_backup *find_unverified_replacement(const struct dc_catalogue *
     size_t i;
 
     json_array_foreach (dc_backup_is_good(c, b) ? b->volumes : NULL, i, volume) {
+        const char *name = json_string_value(volume);
+        const struct dc_group g = dc_group_of_volume(c, DC_GROUP_GOOD, b, name);
         struct dc_backup *copy = NULL;
 
-        dc_catalogue_foreach (c, other)
+        if (has_later_copy_in(c, DC_GROUP_VERIFIED, b, name))
+            continue;
+        for (size_t k = 0; k < g.n; k++) {
+            struct dc_backup *other = dc_group_get(&g, k);
+
             if ((!copy || (!is_verified(copy) && !other->is_archived)) &&
-                is_later_copy(c, other, b, json_string_value(volume)))
+                is_later_copy(c, other, b, name))
                 copy = other;
+        }
         if (copy && !is_verified(copy))
             return copy;
     }
@@ -209,49 +234,33 @@ static bool is_last_verified(const struct dc_prune_policy *k, const struct dc_ca
 
 /* --- Dependencies between backups --- */
 
-/*
- * Returns whether `earlier` is the finished backup that directly precedes `later` in its
- * schedule.
- */
-static bool directly_follows(const struct dc_backup *later, const struct dc_backup *earlier)
+/* Marks the finished backup that directly precedes `later` in its schedule. */
+static void mark_predecessor(struct dc_catalogue *c, struct dc_backup *later)
 {
-    for (const struct dc_backup *b = later; b > earlier;) {
+    for (struct dc_backup *b = later; b > c->backups;) {
         b--;
         if (b->state != DC_BACKUP_UNFINISHED && b->state != DC_BACKUP_GONE &&
-            dc_backup_shares_schedule(b->name, later->name))
-            return b == earlier;
+            dc_backup_shares_schedule(b->name, later->name)) {
+            b->is_marked_as_base = true;
+            return;
+        }
     }
-    return false;
 }
 
-static bool may_depend_on(const struct dc_prune_policy *k, const struct dc_backup *later,
-                          const struct dc_backup *earlier)
+void dc_catalogue_mark_needed(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                              struct dc_backup *later)
 {
     if (later->state == DC_BACKUP_GONE)
-        return false;
-    if (dc_backup_depends_on(later, earlier))
-        return true;
+        return;
+    dc_catalogue_mark_bases(c, later);
     /*
      * An unfinished backup may have no index yet. If its marker is too old to record a base,
      * assume that it needs the previous backup.
      */
-    if (later->state == DC_BACKUP_UNFINISHED)
-        return later->record.time_s == 0 && directly_follows(later, earlier);
-    return k->is_owner && later->is_ours && later->is_incremental &&
-           directly_follows(later, earlier);
-}
-
-bool dc_backup_has_dependents(const struct dc_prune_policy *k, const struct dc_catalogue *c,
-                              const struct dc_backup *b)
-{
-    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (may_depend_on(k, later, b))
-            return true;
-    /* Two pushed backups can depend on each other, through different volumes. */
-    for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
-        if (earlier->state != DC_BACKUP_GONE && dc_backup_depends_on(earlier, b))
-            return true;
-    return false;
+    if (later->state == DC_BACKUP_UNFINISHED
+            ? later->record.time_s == 0
+            : k->is_owner && later->is_ours && later->is_incremental)
+        mark_predecessor(c, later);
 }
 
 /* --- The decision --- */
@@ -306,8 +315,12 @@ static void select_all(const struct dc_catalogue *c, struct series *s)
 static void select_source(const struct dc_catalogue *c, const struct dc_backup *last,
                           const char *volume, struct series *s)
 {
+    const struct dc_group g = dc_group_of_volume(c, DC_GROUP_ANY, last, volume);
+
     s->n = 0;
-    dc_catalogue_foreach (c, b) {
+    for (size_t k = 0; k < g.n; k++) {
+        struct dc_backup *b = dc_group_get(&g, k);
+
         if (!is_in_series(b) || !dc_push_has_same_source(b, last, volume))
             continue;
         size_t i = s->n++;
@@ -351,6 +364,8 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
 
     if (!items || !backups)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    dc_catalogue_group(c);
+    dc_catalogue_clear_marks(c);
     select_all(c, &series);
     apply_rules(k, c, &series);
     apply_rules_to_each_source(k, c, &series);
@@ -359,11 +374,12 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
 
         b->keep_reason = find_keep_reason(k, c, b, k->selected ? 0 : b->periods);
         b->periods &= (1u << DC_PERIODS) - 1;
-        for (size_t later = i + 1; !b->keep_reason && later < c->n; later++)
-            if (c->backups[later].keep_reason && may_depend_on(k, &c->backups[later], b))
-                b->keep_reason = DC_OUTDATED_NEEDED;
+        if (!b->keep_reason && dc_backup_is_marked(c, b))
+            b->keep_reason = DC_OUTDATED_NEEDED;
         if (!b->keep_reason && is_last_verified(k, c, b))
             b->keep_reason = DC_OUTDATED_LAST_VERIFIED;
+        if (b->keep_reason)
+            dc_catalogue_mark_needed(k, c, b);
     }
     return 0;
 }

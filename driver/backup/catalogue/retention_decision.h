@@ -88,8 +88,8 @@ bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup 
 #define DC_OUTDATED_LAST_COPY     "last copy of a volume"
 #define DC_OUTDATED_LAST_VERIFIED "last verified"
 /*
- * Returns whether any remaining backup depends on b. The store may refuse a deletion, so check
- * this before each one, going from newest to oldest.
+ * Marks the backups that `later` may depend on, unless it is gone. See
+ * dc_catalogue_mark_bases().
  */
-bool dc_backup_has_dependents(const struct dc_prune_policy *k, const struct dc_catalogue *c,
-                              const struct dc_backup *b);
+void dc_catalogue_mark_needed(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                              struct dc_backup *later);

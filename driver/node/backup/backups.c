@@ -2,6 +2,7 @@
 /* node/backup/backups.c - FindBackup, which selects the backup to restore. */
 #include "node/backup/backups.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/text/secret_text.h"
@@ -46,6 +47,29 @@ static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup
     return dc_backup_check_access(b, err);
 }
 
+/*
+ * Lists one backup or one schedule. Concluding that a schedule has no backups takes evidence
+ * from the whole URL.
+ */
+static int list_backups(const struct dc_store_prefix *top,
+                        const Decant__V1alpha1__FindBackupRequest *req, struct dc_catalogue *c,
+                        struct dc_err *err)
+{
+    char scope[sizeof c->scope];
+
+    (void)snprintf(scope, sizeof scope, "%s/", req->name);
+    if (req->name[0])
+        return dc_catalogue_list(top, dc_chain_is_name(req->name) ? scope : NULL, c, err);
+    if (dc_catalogue_list_schedule(top, req->schedule, c, err) != 0)
+        return -1;
+    dc_catalogue_foreach (c, b)
+        if (b->has_manifests && dc_backup_is_of_schedule(b->name, req->schedule) &&
+            (!req->own_latest[0] || dc_backup_shares_schedule(b->name, req->own_latest)))
+            return 0;
+    dc_catalogue_done(c);
+    return dc_catalogue_list(top, NULL, c, err);
+}
+
 int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *reply,
                          struct dc_err *err)
 {
@@ -72,7 +96,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
 
     if (!req->name[0] && (!req->schedule[0] || !req->volume[0]))
         return dc_fail(err, DC_BAD_INPUT, 0, "expected a name, or a schedule and a volume");
-    if (dc_catalogue_list(&top, NULL, &c, err) != 0)
+    if (list_backups(&top, req, &c, err) != 0)
         return -1;
     if ((req->name[0] ? find_named(&c, req->name, &b, &why)
                       : dc_catalogue_choose_backup(&c, &wish, &b, &why)) != 0) {

@@ -24,8 +24,13 @@
 #include "rpc/fill_error.h"
 #include "rpc/msg.h"
 
-/* Limit per call, because the schedule cannot store new backups while the call runs. */
-#define DELETIONS_MAX 50u
+/*
+ * Deletions per call are limited, because the schedule cannot store new backups while the call
+ * runs. Each call lists all backups, so the limit grows with their number.
+ */
+#define DELETIONS_USUAL      50u
+#define DELETIONS_MAX        1000u
+#define BACKUPS_PER_DELETION 20u
 /* Maximum number of unfinished backups, and of lost ones, to report. */
 #define NAMES_MAX 100u
 /*
@@ -54,7 +59,7 @@ struct sync {
         int64_t until_s;
     } locked;
     const struct dc_backup *oldest; /* The oldest backup that may be deleted. */
-    unsigned deleted;
+    size_t deleted, deletions_max;
     struct dc_err failure;
 };
 
@@ -96,6 +101,41 @@ static int defer_permanent_error(struct sync *s, struct dc_err *err)
 
 /* --- Reading --- */
 
+static bool are_of_schedule(const struct sync *s, struct dc_names names)
+{
+    for (size_t i = 0; i < names.n; i++)
+        if (names.item[i][0] && !dc_backup_is_of_schedule(names.item[i], s->req->schedule))
+            return false;
+    return true;
+}
+
+/* Any backup at the URL may depend on ours, but that only matters for deleting or adopting. */
+static int list_backups(struct sync *s, const struct dc_store_prefix *top, struct dc_err *err)
+{
+    const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
+    bool needs_all = dc_retention_has_rule(&s->keeping.rules) || req->n_adopt_from > 0 ||
+                     !are_of_schedule(s, (struct dc_names){s->known_names, req->n_known}) ||
+                     !are_of_schedule(s, DC_NAMES_OF(req, lost));
+
+    if (!needs_all && dc_catalogue_list_schedule(top, req->schedule, &s->c, err) != 0)
+        return -1;
+    /* Without retention rules, only abandoned backups are deleted. */
+    dc_catalogue_foreach (&s->c, b)
+        needs_all |= !b->has_manifests && strcmp(b->name, req->writing) != 0;
+    if (!needs_all)
+        return 0;
+    dc_catalogue_done(&s->c);
+    return dc_catalogue_list(top, NULL, &s->c, err);
+}
+
+static bool may_be_ours(const void *arg, const struct dc_backup *b)
+{
+    const struct sync *s = arg;
+
+    return strcmp(b->owner.owner, s->req->owner) == 0 || find_known(s, b->name) ||
+           dc_names_contain(DC_NAMES_OF(s->req, holds), b->name);
+}
+
 static int read_backups(struct sync *s, struct dc_err *err)
 {
     const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
@@ -107,18 +147,18 @@ static int read_backups(struct sync *s, struct dc_err *err)
     dc_summary_apply(&s->c, req->summary.data, req->summary.len);
     if (dc_catalogue_read_markers(&s->c, req->schedule, left, err) != 0)
         return -1;
-    for (size_t i = s->c.n; i-- > 0;) {
+    for (size_t i = s->c.n; good < ALWAYS_READ && i-- > 0;) {
         struct dc_backup *b = &s->c.backups[i];
 
-        if (strcmp(b->owner.owner, req->owner) != 0 && !find_known(s, b->name) &&
-            !dc_names_contain(DC_NAMES_OF(req, holds), b->name))
+        if (!may_be_ours(s, b))
             continue;
-        if (good < ALWAYS_READ)
-            json_decref(dc_steal(b->summary));
+        json_decref(dc_steal(b->summary));
         if (dc_catalogue_read(&s->c, b, err) != 0)
             return -1;
         good += b->state == DC_BACKUP_COMPLETE && dc_backup_is_good(&s->c, b);
     }
+    if (dc_catalogue_read_many(&s->c, may_be_ours, s, err) != 0)
+        return -1;
     return dc_catalogue_check_access(&s->c, err);
 }
 
@@ -283,6 +323,12 @@ static bool is_outdated(const struct dc_backup *b)
     return !b->keep_reason && b->state != DC_BACKUP_GONE;
 }
 
+static bool may_have_bases(const void *schedule, const struct dc_backup *b)
+{
+    return b->is_incremental || !b->has_manifests ||
+           dc_backup_is_of_schedule(b->name, schedule);
+}
+
 /*
  * Applies the retention rules. Other owners' backups are read only if something is to be
  * deleted, because they may depend on it. A full one of this schedule may be in a newer format.
@@ -297,11 +343,8 @@ static int apply_retention(struct sync *s, struct dc_err *err)
         has_outdated |= is_outdated(b);
     if (!has_outdated)
         return 0;
-    dc_catalogue_foreach (&s->c, b)
-        if ((b->is_incremental || !b->has_manifests ||
-             dc_backup_is_of_schedule(b->name, s->req->schedule)) &&
-            dc_catalogue_read(&s->c, b, err) != 0)
-            return -1;
+    if (dc_catalogue_read_many(&s->c, may_have_bases, s->req->schedule, err) != 0)
+        return -1;
     dc_catalogue_sort(&s->c);
     return dc_catalogue_apply_retention(&s->keeping, &s->c, err);
 }
@@ -370,7 +413,7 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_decision t
 {
     struct sync *s = arg;
 
-    if (turn == DC_PRUNE_KEEP || s->deleted == DELETIONS_MAX)
+    if (turn == DC_PRUNE_KEEP || s->deleted == s->deletions_max)
         return 0;
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
     if (turn == DC_PRUNE_NEEDED)
@@ -385,12 +428,17 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_decision t
 
 static int delete_outdated(struct sync *s, struct dc_err *err)
 {
+    s->deletions_max = DC_MAX(s->c.n / BACKUPS_PER_DELETION, (size_t)DELETIONS_USUAL);
+    s->deletions_max = DC_MIN(s->deletions_max, (size_t)DELETIONS_MAX);
+    dc_catalogue_clear_marks(&s->c);
     dc_catalogue_foreach (&s->c, b)
-        if (!s->oldest && is_outdated(b) && !dc_backup_has_dependents(&s->keeping, &s->c, b))
+        dc_catalogue_mark_needed(&s->keeping, &s->c, b);
+    dc_catalogue_foreach (&s->c, b)
+        if (!s->oldest && is_outdated(b) && !dc_backup_is_marked(&s->c, b))
             s->oldest = b;
     if (dc_prune_each(&s->c, &s->keeping, prune_backup, s, err) != 0)
         return -1;
-    s->reply->has_more = s->deleted == DELETIONS_MAX ||
+    s->reply->has_more = s->deleted == s->deletions_max ||
                          (s->locked.name && s->oldest && s->oldest->state == DC_BACKUP_GONE);
     return 0;
 }
@@ -562,7 +610,7 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
                      .obstacles = json_object(),
                      .disowned = json_object()};
 
-    if (parse_request(&s, err) != 0 || dc_catalogue_list(&top, NULL, &s.c, err) != 0 ||
+    if (parse_request(&s, err) != 0 || list_backups(&s, &top, err) != 0 ||
         read_backups(&s, err) != 0 || find_owned_backups(&s, err) != 0)
         return -1;
     dc_catalogue_foreach (&s.c, b)
@@ -573,7 +621,7 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
     s.keeping.now_s = dc_store_now(o->store);
     if (may_lack_drill_files(&s))
         s.keeping.rules = (struct dc_retention){0};
-    const bool deletes = s.req->deletes || s.req->deletes_with_any_agent;
+    const bool deletes = (s.req->deletes || s.req->deletes_with_any_agent) && !s.c.scope[0];
     if (apply_retention(&s, err) != 0 || (deletes && delete_outdated(&s, err) != 0))
         return -1;
     if (describe_all(&s, err) != 0)

@@ -22,13 +22,13 @@ static int list_backups(struct bucket *b, struct dc_err *err)
         bucket_add(b, each->is_incremental, "incremental");
         bucket_add(b, each->encrypted, "encrypted");
         bucket_add(b, each->is_archived, "archived");
-        bucket_add(b, json_object_get(each->objects, DC_BACKUP_DRILL_FILE), "tested");
+        bucket_add(b, dc_directory_find(each->objects, DC_BACKUP_DRILL_FILE), "tested");
         bucket_add(b, bucket_has(b, "show-times"), "time=%lld stored=%lld",
                    (long long)each->time_s, (long long)each->stored_s);
         bucket_add(b, bucket_has(b, "show-bytes"), "bytes=%llu",
                    (unsigned long long)each->bytes);
     }
-    bucket_add(b, json_object_get(json_object_get(c->directories, ""), "readme"), "readme");
+    bucket_add(b, dc_directory_find(dc_listing_find(&c->listing, "", 0), "readme"), "readme");
     bucket_add(b, c->is_in_backup, "inside-a-backup");
     json_object_foreach (c->nested_backups, prefix, schedules)
         json_object_foreach (schedules, schedule, name)
@@ -42,7 +42,8 @@ static const struct bucket_row the_listing_shows_what_protects_a_backup[] = {
     {"a denied listing is not empty", "fail list * DENIED", "error=DENIED"},
     {"several pages", "low-memory; export Mon; export Tue Mon; put Tue" HOLD,
      "Mon Tue held incremental"},
-    {"one directory", "export a; export ab; only=a", "a"},
+    {"one directory", "export a; export ab; only=a/", "a"},
+    {"the directories with a prefix", "export a; export ab; export b; only=a", "a ab"},
     {"only a marker", "put a" OWNER, "a unfinished"},
     {"only an index", "put a" INDEX, "a unfinished"},
     {"only manifests", "put a" MANIFESTS "; put a/z", "a"},

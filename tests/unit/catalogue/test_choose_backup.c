@@ -57,6 +57,14 @@ int __wrap_dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedul
     return fail_if_down("markers", err);
 }
 
+__typeof__(dc_catalogue_read_latest) __wrap_dc_catalogue_read_latest;
+int __wrap_dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule,
+                                    struct dc_err *err)
+{
+    (void)c, (void)schedule;
+    return fail_if_down("latest", err);
+}
+
 __typeof__(dc_prefix_list_versions) __wrap_dc_prefix_list_versions;
 int __wrap_dc_prefix_list_versions(const struct dc_store_prefix *f, const char *prefix,
                                    dc_object_fn *each, void *arg, struct dc_err *err)
@@ -212,6 +220,10 @@ TEST(a_bad_backup_is_never_replaced_by_an_older_one)
         {"the backup before the named one is partial",
          "b.r.v.data=null " LACKS(q, "data") "says=partial name=" DAY(4), "waits"},
         {"the named backup is unreadable", "b.r.state=unreadable name=" DAY(4), "error"},
+        {"a name needs no other marker", "down=markers name=" DAY(3), "3 of 4"},
+        {"unless that backup lacks the volume", "b.q.v.data=null down=markers name=" DAY(3),
+         "error"},
+        {"a name needs the latest marker", "down=latest name=" DAY(3), "error"},
         {"an unknown name", "name=typo", "waits"},
         {"the named backup cannot be read", "down=" DAY(3) " name=" DAY(3), "error"},
         {"the named backup is unfinished", UNFINISHED(q) "name=" DAY(3), "waits"},

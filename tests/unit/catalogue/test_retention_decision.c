@@ -301,6 +301,15 @@ TEST(an_unfinished_backup_is_pruned_after_a_silent_day)
     }
 }
 
+static bool is_needed(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                      const struct dc_backup *base)
+{
+    dc_catalogue_clear_marks(c);
+    dc_catalogue_foreach (c, b)
+        dc_catalogue_mark_needed(k, c, b);
+    return dc_backup_is_marked(c, base);
+}
+
 TEST(a_base_is_needed_until_its_dependants_are_gone)
 {
     static const struct {
@@ -332,9 +341,8 @@ TEST(a_base_is_needed_until_its_dependants_are_gone)
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         const struct dc_backup *z = dc_catalogue_find(&c, "Z");
 
-        if (dc_backup_has_dependents(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
-            dc_backup_has_dependents(&(struct dc_prune_policy){.is_owner = true}, &c, z) !=
-                rows[i].by_owner)
+        if (is_needed(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
+            is_needed(&(struct dc_prune_policy){.is_owner = true}, &c, z) != rows[i].by_owner)
             fail_msg("%s: %s", rows[i].name, rows[i].stored);
     }
 }

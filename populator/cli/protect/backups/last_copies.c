@@ -6,6 +6,7 @@
 #include "cli/protect/backups/last_copies.h"
 
 #include "base/num.h"
+#include "catalogue/groups.h"
 #include "catalogue/retention_decision.h"
 #include "catalogue/source_id.h"
 #include "copy/report.h"
@@ -16,9 +17,11 @@
  */
 static bool has_successor(const struct dc_catalogue *c, const struct dc_backup *b)
 {
-    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_backup_can_replace(c, later, b) &&
-            dc_backup_shares_schedule(later->name, b->name))
+    const struct dc_group g = dc_group_of_schedule(c, b);
+
+    for (size_t i = dc_group_count_up_to(&g, b); i < g.n; i++)
+        if (dc_backup_can_replace(c, dc_group_get(&g, i), b) &&
+            dc_backup_shares_schedule(dc_group_get(&g, i)->name, b->name))
             return true;
     return false;
 }

@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "catalogue/groups.h"
 #include "catalogue/lineage.h"
 #include "catalogue/source_id.h"
 #include "chain/manifests_header.h"
@@ -66,10 +67,16 @@ static json_t *describe_base(const struct dc_catalogue *c, const struct dc_backu
 {
     const size_t n = json_array_size(b->needs);
     const char *name = n > 0 ? json_string_value(json_array_get(b->needs, 0)) : "-";
+    const struct dc_backup *latest = NULL;
 
-    for (const struct dc_backup *earlier = c->backups; n > 1 && earlier < b; earlier++)
-        if (dc_json_strings_contain(b->needs, earlier->name))
-            name = earlier->name;
+    for (size_t i = 0; i < n; i++) {
+        const struct dc_backup *base =
+            dc_catalogue_find(c, json_string_value(json_array_get(b->needs, i)));
+
+        if (base && base < b && (!latest || base > latest))
+            latest = base;
+    }
+    name = latest ? latest->name : name;
     return n > 1 ? json_sprintf("%s and %zu more", name, n - 1) : json_string(name);
 }
 
@@ -139,21 +146,20 @@ static void format_rows(const json_t *rows, struct dc_buf *out)
 static void add_owners(const struct backups_store *store, struct dc_buf *out)
 {
     const struct dc_catalogue *c = &store->catalogue;
+    dc_autojson json_t *last_positions = json_object();
 
-    for (const struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
-        const struct dc_backup *last = b;
-        bool is_first = backups_matches_selection(store, b);
+    dc_catalogue_foreach (c, b)
+        if (b->is_ours)
+            (void)json_object_set_new_nocheck(last_positions, b->owner.owner,
+                                              json_integer(b - c->backups));
+    dc_catalogue_foreach (c, b) {
+        const json_t *position = json_object_get(last_positions, b->owner.owner);
 
-        for (const struct dc_backup *other = c->backups; is_first && other < c->backups + c->n;
-             other++) {
-            if (strcmp(other->owner.owner, b->owner.owner) != 0 ||
-                !backups_matches_selection(store, other))
-                continue;
-            is_first = other >= b;
-            last = other;
-        }
-        if (!is_first)
+        if (!b->is_ours || !position)
             continue;
+        const struct dc_backup *last = &c->backups[json_integer_value(position)];
+
+        (void)json_object_del(last_positions, b->owner.owner);
         if (b->owner.owner[0])
             (void)dc_buf_addf(out, "Owner %s (%s): ", b->owner.owner, b->owner.owner_name);
         else
@@ -221,15 +227,15 @@ static int print_catalogue(struct backups_store *store, json_t *all, struct dc_e
     const bool as_json = store->settings->output == CLI_OUTPUT_JSON;
     dc_autojson json_t *items = as_json ? json_incref(all) : json_array();
 
-    if (!store->single_backup[0] && dc_catalogue_read_all(c, err) != 0)
+    if ((store->single_backup[0] ? dc_catalogue_read_many(c, NULL, NULL, err)
+                                 : dc_catalogue_read_all(c, err)) != 0)
         return -1;
     dc_catalogue_foreach (c, b)
         b->is_ours = backups_matches_selection(store, b);
+    dc_catalogue_group(c);
     dc_catalogue_foreach (c, b) {
         if (!b->is_ours)
             continue;
-        if (dc_catalogue_read(c, b, err) != 0)
-            return -1;
         if (json_array_append_new(items, as_json ? describe_backup(c, b) : make_row(c, b)) != 0)
             return cli_fail_invalid_text(err, "the name or description of a backup");
     }

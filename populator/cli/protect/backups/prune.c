@@ -26,7 +26,7 @@ struct prune {
     struct dc_zone zone;
     json_t *items;
     json_t *links;     /* The result of dc_store_list_links() before any deletion. */
-    json_t *confirmed; /* The names of the backups that the user has agreed to delete. */
+    json_t *confirmed; /* Its keys are the backups that the user has agreed to delete. */
     unsigned deleted, damaged;
     uint64_t bytes;
 };
@@ -161,12 +161,12 @@ static int confirm_deletion(struct prune *p, struct dc_err *err)
     dc_catalogue_foreach (&p->store.catalogue, b) {
         if (b->keep_reason)
             continue;
-        if (json_array_append_new(p->confirmed, json_string(b->name)) != 0)
+        if (!dc_json_put(p->confirmed, b->name, json_true()))
             return cli_fail_invalid_text(err, "the name of a backup");
         if (!settings.yes)
             copy_print_line(stderr, "would delete  %s", b->name);
     }
-    const size_t n = json_array_size(p->confirmed);
+    const size_t n = json_object_size(p->confirmed);
     (void)snprintf(consequence, sizeof consequence, "this deletes %zu %s", n,
                    n == 1 ? "backup" : "backups");
     settings.command = "decant backups prune";
@@ -215,7 +215,7 @@ static int read_again(struct prune *p, struct dc_err *err)
     if (dc_catalogue_apply_retention(&p->keeping, c, err) != 0)
         return -1;
     dc_catalogue_foreach (c, b)
-        if (!b->keep_reason && !dc_json_strings_contain(p->confirmed, b->name))
+        if (!b->keep_reason && !json_object_get(p->confirmed, b->name))
             return dc_fail(err, DC_CHANGED, 0,
                            "the backups have changed meanwhile, so nothing was deleted. Run "
                            "the command again");
@@ -226,7 +226,7 @@ static int prepare_deletion(struct prune *p, struct dc_err *err)
 {
     if (confirm_deletion(p, err) != 0)
         return -1;
-    if (json_array_size(p->confirmed) == 0)
+    if (json_object_size(p->confirmed) == 0)
         return 0;
     return verify_replacements(p, err) == 0 ? read_again(p, err) : -1;
 }
@@ -273,7 +273,7 @@ static bool print_result(const struct prune *p, enum copy_exit code, const struc
 
 enum copy_exit backups_prune(const struct backups_settings *s)
 {
-    dc_autojson json_t *items = json_array(), *confirmed = json_array();
+    dc_autojson json_t *items = json_array(), *confirmed = json_object();
     struct prune p = {
         .items = items,
         .confirmed = confirmed,

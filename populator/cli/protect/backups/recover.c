@@ -39,18 +39,36 @@ struct recover {
 
 /* --- Choosing the backup --- */
 
+/* Only its own prefix has been listed for a named backup, so list the rest into `schedule`. */
+static int find_last_good(struct recover *r, struct dc_catalogue *schedule,
+                          const struct dc_backup **ret, struct dc_err *err)
+{
+    char name[DC_OWNER_TEXT];
+
+    if (!backups_is_selected_by_name(&r->store, r->backup))
+        return dc_catalogue_last_good(&r->store.catalogue, r->backup, ret, err);
+    (void)snprintf(name, sizeof name, "%.*s", (int)dc_backup_schedule_len(r->backup->name),
+                   r->backup->name);
+    if (dc_catalogue_list_schedule(&r->store.catalogue.top, name, schedule, err) != 0)
+        return -1;
+    struct dc_backup *b = dc_catalogue_find(schedule, r->backup->name);
+
+    return b ? dc_catalogue_last_good(schedule, b, ret, err) : 0;
+}
+
 /*
  * Fail because the backup is damaged, or lacks volumes, and suggest the last complete one. The
  * user has to choose between them by name.
  */
 static int refuse_backup(struct recover *r, const json_t *lacking, struct dc_err *err)
 {
-    const struct dc_backup *b = r->backup, *earlier;
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue schedule = {0};
+    const struct dc_backup *b = r->backup, *earlier = NULL;
     char names[200];
 
-    if (dc_catalogue_last_good(&r->store.catalogue, r->backup, &earlier, err) != 0)
+    if (!r->store.single_backup[0] && find_last_good(r, &schedule, &earlier, err) != 0)
         return -1;
-    const char *good = earlier && !r->store.single_backup[0] ? earlier->name : NULL;
+    const char *good = earlier ? earlier->name : NULL;
     const char *hint = good ? ". The last complete one is " : "";
     if (dc_backup_describe_damage(b)[0]) {
         copy_print_line(

@@ -225,7 +225,7 @@ static int resolve_export(struct backups_store *store, struct dc_err *err)
     return use_export_credentials(store, err);
 }
 
-static int list_url(struct backups_store *store, const char *only, struct dc_err *err)
+static int open_url(struct backups_store *store, struct dc_err *err)
 {
     const struct dc_store_access access = {.loop = store->loop,
                                            .spec = &store->credentials.spec,
@@ -234,21 +234,54 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
                                            .arg = store};
 
     dc_store_close(&store->objects);
-    if (dc_store_open(&access, &store->objects, err) != 0)
-        return -1;
+    return dc_store_open(&access, &store->objects, err);
+}
+
+static int list_url(struct backups_store *store, const char *scope, struct dc_err *err)
+{
     struct dc_store_prefix top = dc_store_get_prefix(store->objects);
+
     top.reads_oldest_version = store->settings->oldest_versions;
     store->objects->is_read_only |= top.reads_oldest_version;
     dc_catalogue_done(&store->catalogue);
-    if (dc_catalogue_list(&top, only, &store->catalogue, err) != 0)
+    if (dc_catalogue_list(&top, scope, &store->catalogue, err) != 0)
         return -1;
     store->catalogue.manifests_version = store->settings->manifests_version;
     return 0;
 }
 
+/* Any backup at the URL may depend on one that is to be deleted. */
+static bool needs_all_backups(const struct backups_store *store)
+{
+    return strcmp(store->command, "prune") == 0 || strcmp(store->command, "delete") == 0;
+}
+
 /*
- * The URL points into a single backup, as that of an unscheduled export does. List the parent
- * prefix, which holds the backups that it depends on.
+ * List the backups that may match the name on the command line, which is that of a backup, a
+ * link to one, or a schedule. `list` also compares a backup with the rest of its schedule. If
+ * nothing matches, the whole URL may show why.
+ */
+static int list_selection(struct backups_store *store, struct dc_err *err)
+{
+    const char *name = store->settings->name;
+
+    if (!name || needs_all_backups(store) || !dc_prefix_is_listed_name(name) ||
+        strchr(name, '/'))
+        return list_url(store, NULL, err);
+    const struct dc_store_prefix top = dc_store_get_prefix(store->objects);
+    dc_autofree char *real = dc_store_resolve_links(&DC_PREFIX_CALL(&top, STAT, name));
+    dc_autofree char *scope = dc_xstrdup(real && !strchr(real, '/') ? real : name);
+
+    if (strcmp(store->command, "list") == 0 && dc_backup_schedule_len(scope) > 0)
+        scope[dc_backup_schedule_len(scope)] = '\0';
+    if (list_url(store, scope, err) != 0)
+        return -1;
+    return store->catalogue.n > 0 ? 0 : list_url(store, NULL, err);
+}
+
+/*
+ * The URL points into a single backup, as that of an unscheduled export does. Continue with
+ * the parent prefix, which holds the backups that it depends on.
  */
 static int list_parent(struct backups_store *store, struct dc_err *err)
 {
@@ -267,13 +300,10 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
         return -1;
     free(store->url);
     store->credentials.spec.url = store->url = url;
-    if (list_url(store, NULL, err) == 0)
-        return 0;
-    if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0 ||
-        strcmp(store->command, "delete") == 0)
+    dc_autofree char *scope = dc_xasprintf("%s/", store->single_backup);
+    if (open_url(store, err) != 0)
         return -1;
-    dc_err_clear(err); /* The credentials may be limited to this backup's prefix. */
-    return list_url(store, store->single_backup, err);
+    return list_url(store, needs_all_backups(store) ? NULL : scope, err);
 }
 
 int backups_open(const struct backups_settings *s, const char *command,
@@ -301,7 +331,7 @@ int backups_open(const struct backups_settings *s, const char *command,
     if (dc_loop_new(&ret->loop, err) != 0 ||
         copy_start_signal_thread(ret->loop, on_stop, ret, "decant backups: interrupted\n",
                                  &ret->stop, err) != 0 ||
-        list_url(ret, NULL, err) != 0)
+        open_url(ret, err) != 0 || list_selection(ret, err) != 0)
         return -1;
     return ret->catalogue.is_in_backup && ret->catalogue.n == 0 ? list_parent(ret, err) : 0;
 }
@@ -387,7 +417,7 @@ bool backups_matches_selection(const struct backups_store *store, const struct d
         return false;
     return !name || has_name(store, b, name) ||
            (dc_backup_is_of_schedule(b->name, name) &&
-            !json_object_get(store->catalogue.directories, name));
+            !dc_listing_has_directory(&store->catalogue.listing, name));
 }
 
 bool backups_is_selected_by_name(const struct backups_store *store, const struct dc_backup *b)
@@ -472,9 +502,10 @@ static int sort_matching_backups(struct backups_store *store, const struct dc_ba
         return 0;
     (void)snprintf(schedule, sizeof schedule, "%.*s", (int)dc_backup_schedule_len(any->name),
                    any->name);
-    if (!schedule[0] || any->is_pushed)
-        return dc_catalogue_read_all(&store->catalogue, err);
-    return dc_catalogue_read_markers(&store->catalogue, schedule, store->catalogue.n, err);
+    /* A recovery compares the histories of all backups. */
+    if (schedule[0] && !any->is_pushed && strcmp(store->command, "recover") == 0)
+        return dc_catalogue_read_markers(&store->catalogue, schedule, store->catalogue.n, err);
+    return dc_catalogue_read_latest(&store->catalogue, schedule, err);
 }
 
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err)
@@ -521,15 +552,16 @@ static int add_pushed_volume(const struct backups_store *store, const struct dc_
 {
     const struct dc_store_prefix prefix = dc_catalogue_prefix(&store->catalogue, b);
     char marker[DC_OWNER_TEXT], index[DC_OWNER_TEXT];
-    dc_autofree char *text = NULL;
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
 
     (void)snprintf(marker, sizeof marker, "%s" DC_BACKUP_PUSH, name);
     (void)snprintf(index, sizeof index, "%s" DC_CHAIN_ENDING, name);
-    if (json_object_get(b->objects, marker) &&
-        (dc_prefix_read(&prefix, marker, &text, err) != 0 ||
-         dc_pending_resolve(&prefix, index, text, err) != 0))
+    if (dc_directory_find(b->objects, marker) &&
+        (dc_prefetch_load(&store->catalogue.prefetch, &prefix, b->objects, marker, &text,
+                          err) != 0 ||
+         dc_pending_resolve(&prefix, index, text.data, err) != 0))
         return -1;
-    const bool is_disk = text && strstr(text, DC_MARKER_CONTENT "disk\n");
+    const bool is_disk = text.data && strstr(text.data, DC_MARKER_CONTENT "disk\n");
     json_t *volume =
         json_pack("{ss ss+ s{s{ss}}}", "name", name, "object", name, DC_CHAIN_ENDING, "import",
                   "spec", "contentType", is_disk ? "kubevirt" : "archive");
