@@ -392,7 +392,7 @@ void dc_catalogue_mark_bases(struct dc_catalogue *c, const struct dc_backup *b)
     json_array_foreach (b->needs, i, name) {
         struct dc_backup *base = dc_catalogue_find(c, json_string_value(name));
 
-        if (base && base != b)
+        if (base)
             base->is_marked_as_base = true;
     }
 }

@@ -5,6 +5,7 @@
  *
  *   catalogue.c    lists the objects and orders the backups
  *   manifests.c    loads a backup's manifests
+ *   read_many.c    selects the backups to read, and prefetches their objects
  *   read_backup.c  derives a backup's state from its marker, manifests, drill file and indexes
  *
  * With `reads_oldest_version`, the catalogue shows the oldest version of each object, ignoring
@@ -204,7 +205,7 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
 int dc_catalogue_load_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *err);
 
-/* --- read_backup.c --- */
+/* --- read_many.c and read_backup.c --- */
 
 /*
  * Reads the markers of a schedule's n newest backups, and then sorts. A NULL schedule matches

@@ -8,12 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "base/time/retention.h"
-
-/* The descriptions of more histories would not fit into DC_CANDIDATES_SIZE. */
-#define CANDIDATES_MAX 10u
 
 struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volume)
 {
@@ -156,13 +154,14 @@ bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backu
     unsigned lines = 0;
 
     ret[0] = '\0';
-    for (size_t i = (size_t)(b - c->backups) + 1; i-- > 0 && lines < CANDIDATES_MAX;) {
+    for (size_t i = (size_t)(b - c->backups) + 1; i-- > 0;) {
         const struct dc_backup *other = &c->backups[i];
 
         if (!is_candidate(other, b, volume) || is_superseded(c, other, b, volume))
             continue;
         describe_candidate(c, other, volume, ret);
-        lines++;
+        if (++lines > 1 && dc_ends_with(ret, "..."))
+            break;
     }
     return lines > 1;
 }

@@ -47,9 +47,12 @@ struct dc_directory *dc_listing_add(struct dc_listing *l, const char *name, size
     if (!l->positions)
         l->positions = json_object();
     dc_autofree struct dc_directory *d = calloc(1, sizeof *d + len + 1);
-    if (!d || json_object_setn_new_nocheck(l->positions, name, len,
-                                           json_integer((json_int_t)l->n)) != 0)
+    dc_autofree struct dc_listed_object **objects = calloc(1, sizeof(void *));
+    if (!d || !objects ||
+        json_object_setn_new_nocheck(l->positions, name, len, json_integer((json_int_t)l->n)) !=
+            0)
         return NULL;
+    d->objects = dc_steal(objects);
     memcpy(d->name, name, len);
     return all[l->n++] = dc_steal(d);
 }
@@ -85,7 +88,7 @@ bool dc_directory_put(struct dc_directory *d, const char *name, const struct dc_
                  etag_size = strlen(o->etag) + 1;
     const size_t size = offsetof(struct dc_listed_object, name) + name_size + etag_size;
     dc_autofree struct dc_listed_object *listed = malloc(DC_MAX(size, sizeof *listed));
-    struct dc_listed_object **all = grow_array(d->objects, d->n);
+    struct dc_listed_object **all = grow_array(d->objects, d->n + 1);
 
     if (all)
         d->objects = all;
@@ -99,7 +102,7 @@ bool dc_directory_put(struct dc_directory *d, const char *name, const struct dc_
     if (i < d->n && strcmp(all[i]->name, name) == 0)
         free(all[i]);
     else
-        memmove(all + i + 1, all + i, (d->n++ - i) * sizeof(void *));
+        memmove(all + i + 1, all + i, (++d->n - i) * sizeof(void *));
     all[i] = dc_steal(listed);
     return true;
 }

@@ -16,7 +16,7 @@ struct dc_listed_object {
 };
 
 struct dc_directory {
-    struct dc_listed_object **objects; /* Sorted by name. */
+    struct dc_listed_object **objects; /* Sorted by name, and followed by NULL. */
     size_t n;
     bool is_denied; /* The credentials may not list it, so its objects are unknown. */
     char name[];
@@ -45,6 +45,5 @@ const struct dc_listed_object *dc_directory_find(const struct dc_directory *d,
 /* Returns "" if the store has reported none. */
 const char *dc_listed_object_etag(const struct dc_listed_object *o);
 
-#define dc_directory_foreach(d, o)                                   \
-    for (struct dc_listed_object * o, *const *o##_at = (d)->objects; \
-         (d)->n > 0 && o##_at < (d)->objects + (d)->n && (o = *o##_at); o##_at++)
+#define dc_directory_foreach(d, o) \
+    for (struct dc_listed_object * o, *const *o##_at = (d)->objects; (o = *o##_at); o##_at++)

@@ -3,6 +3,8 @@
  * catalogue/read_backup.c - determines a backup's state and dependencies without reading its
  * data blocks.
  */
+#include "catalogue/read_backup.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -26,12 +28,7 @@
 #include "push/pending_record.h"
 #include "store/directory/directory.h"
 
-/*
- * An index is read in pieces of this size until its block list starts. A piece covers one
- * encrypted chunk.
- */
-#define INDEX_PIECE ((uint64_t)DC_AGE_ENCRYPTED_CHUNK + DC_KIB)
-#define NAME_SIZE   (DC_CHAIN_NAME + 32)
+#define NAME_SIZE (DC_CHAIN_NAME + 32)
 /*
  * A store may return 5xx for a single lost object. More such errors than this are treated as an
  * outage.
@@ -39,11 +36,8 @@
 #define OUTAGES_MAX   2u
 #define KEPT_TEXT_MAX (16 * DC_KIB)
 #define GZIP_MAGIC    0x1f
-#define BATCH_BACKUPS 64u
 /* The cache has no room for more. */
 #define KEPT_TEXTS_MAX (8 * DC_MIB)
-/* How far the clock that dates a marker may be ahead of the one that dates the objects. */
-#define CLOCK_ERROR_S (24 * 3600)
 
 /* Appends a name to the array, unless it is invalid or already present. */
 static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
@@ -146,9 +140,7 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
     if (dc_prefetch_load(&c->prefetch, &prefix, b->objects, object, &text, err) != 0)
         return tolerate_read_error(c, b, err);
-    *ret = dc_buf_steal(&text);
-    if (!*ret)
-        return dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
+    *ret = dc_steal(text.data);
     if (dc_is_newer_format(*ret)) {
         free(dc_steal(*ret));
         mark_newer(b);
@@ -310,7 +302,7 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
     return 0;
 }
 
-static int read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+int dc_backup_read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
@@ -419,7 +411,7 @@ static int load_index_head(const struct dc_catalogue *c, const struct dc_backup 
 
     while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
            h->damage.kind == DC_OK) {
-        h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
+        h->range.end = DC_MIN(size, h->range.end + DC_INDEX_PIECE);
         if (dc_prefetch_read(&c->prefetch, &prefix, listed, &h->range, err) != 0)
             return -1;
     }
@@ -591,7 +583,7 @@ static void parse_drill_file(struct dc_backup *b, const char *text)
     b->drill = drill;
 }
 
-static int read_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+int dc_backup_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *drill = NULL;
     const json_t *volume;
@@ -601,7 +593,7 @@ static int read_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_er
     b->needs = json_array();
     if (!b->needs)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (read_marker(c, b, err) != 0 ||
+    if (dc_backup_read_marker(c, b, err) != 0 ||
         read_text(c, b, DC_BACKUP_DRILL_FILE, &drill, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
@@ -632,146 +624,6 @@ static int read_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_er
     /* It was read without a key, so any encrypted objects belong to another push. */
     if (!c->top.key && !b->is_archived)
         b->encrypted = false;
-    return 0;
-}
-
-/* --- Reading several backups --- */
-
-enum depth { MARKERS, EVERYTHING };
-
-/* Returns how many bytes reading the backup takes from the start of the object, or 0. */
-static uint64_t get_wanted_bytes(const struct dc_backup *b, const struct dc_listed_object *o,
-                                 enum depth depth)
-{
-    if (json_object_get(b->cached_objects, o->name))
-        return 0;
-    if (strcmp(o->name, DC_BACKUP_OWNER) == 0)
-        return b->volumes ? 0 : DC_MIB;
-    if (depth == MARKERS)
-        return 0;
-    if (strcmp(o->name, DC_BACKUP_DRILL_FILE) == 0 || dc_ends_with(o->name, DC_BACKUP_PUSH))
-        return DC_MIB;
-    if (b->summary)
-        return 0;
-    if (dc_ends_with(o->name, DC_CHAIN_ENDING))
-        return DC_MIN(o->size, INDEX_PIECE);
-    return dc_backup_is_manifests(o->name) ? DC_MIB : 0;
-}
-
-static bool is_unread(const struct dc_backup *b, enum depth depth)
-{
-    return b->objects && !(depth == MARKERS ? b->volumes : b->needs);
-}
-
-static int read_batch(struct dc_catalogue *c, struct dc_backup *const *batch, size_t n,
-                      enum depth depth, struct dc_err *err)
-{
-    if (dc_prefetch_fetch(&c->prefetch, &c->top, err) != 0)
-        return -1;
-    for (size_t i = 0; i < n; i++)
-        if ((depth == MARKERS ? read_marker : read_backup)(c, batch[i], err) != 0)
-            return -1;
-    return 0;
-}
-
-/* Reads the wanted backups from `end` down to `first`, in batches that are fetched at once. */
-static int read_range(struct dc_catalogue *c, struct dc_backup *first, struct dc_backup *end,
-                      enum depth depth, dc_backup_filter_fn *wants, const void *arg,
-                      struct dc_err *err)
-{
-    struct dc_backup *batch[BATCH_BACKUPS];
-    size_t n = 0;
-
-    for (struct dc_backup *b = end; b > first;) {
-        b--;
-        if (!is_unread(b, depth) || (wants && !wants(arg, b)))
-            continue;
-        if (n == 0)
-            dc_prefetch_done(&c->prefetch);
-        batch[n++] = b;
-        dc_directory_foreach (b->objects, o)
-            dc_prefetch_add(&c->prefetch, b->objects, o, get_wanted_bytes(b, o, depth));
-        if (n < BATCH_BACKUPS && !dc_prefetch_is_due(&c->prefetch))
-            continue;
-        if (read_batch(c, batch, n, depth, err) != 0)
-            return -1;
-        n = 0;
-    }
-    return n > 0 ? read_batch(c, batch, n, depth, err) : 0;
-}
-
-int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
-{
-    return read_range(c, b, b + 1, EVERYTHING, NULL, NULL, err);
-}
-
-int dc_catalogue_read_many(struct dc_catalogue *c, dc_backup_filter_fn *wants, const void *arg,
-                           struct dc_err *err)
-{
-    return read_range(c, c->backups, c->backups + c->n, EVERYTHING, wants, arg, err);
-}
-
-int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
-{
-    if (dc_catalogue_read_many(c, NULL, NULL, err) != 0)
-        return -1;
-    dc_catalogue_sort(c);
-    return dc_catalogue_check_access(c, err);
-}
-
-static bool is_of_schedule(const void *schedule, const struct dc_backup *b)
-{
-    return !schedule || dc_backup_is_of_schedule(b->name, schedule);
-}
-
-int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
-                              struct dc_err *err)
-{
-    struct dc_backup *end = c->backups + c->n, *first = end;
-
-    while (n > 0 && first > c->backups)
-        n -= is_of_schedule(schedule, --first);
-    if (read_range(c, first, end, MARKERS, is_of_schedule, schedule, err) != 0)
-        return -1;
-    dc_catalogue_sort(c);
-    return 0;
-}
-
-struct latest_search {
-    const char *schedule;
-    int64_t started_s; /* When some finished backup of the schedule began, or 0. */
-};
-
-/*
- * Backups are ordered by the time in their markers, and none is stored before it begins. Copying
- * a bucket only makes the objects look newer, which means that more backups are read.
- */
-static bool may_be_latest(const void *arg, const struct dc_backup *b)
-{
-    const struct latest_search *s = arg;
-
-    return dc_backup_is_finished(b) && is_of_schedule(s->schedule, b) &&
-           (b->stored_s == 0 || b->stored_s + CLOCK_ERROR_S >= s->started_s);
-}
-
-int dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule, struct dc_err *err)
-{
-    struct latest_search s = {.schedule = schedule};
-    struct dc_backup *end = c->backups + c->n;
-
-    while (end > c->backups && !may_be_latest(&s, end - 1))
-        end--;
-    if (end == c->backups)
-        return 0;
-    /* Pushes have a marker for each volume, and the oldest ones only show their bases. */
-    const enum depth depth = end[-1].is_pushed || !schedule[0] ? EVERYTHING : MARKERS;
-
-    if (read_range(c, end - 1, end, depth, NULL, NULL, err) != 0)
-        return -1;
-    s.started_s = end[-1].record.time_s;
-    if (read_range(c, c->backups, end, depth, may_be_latest, &s, err) != 0)
-        return -1;
-    dc_catalogue_sort(c);
     return 0;
 }
 

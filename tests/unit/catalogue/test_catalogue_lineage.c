@@ -183,6 +183,19 @@ TEST(a_long_list_of_candidates_is_truncated)
     }
 }
 
+TEST(a_candidate_that_fills_the_list_hides_no_split)
+{
+    char lineage[DC_LINEAGE_SIZE], text[DC_CANDIDATES_SIZE];
+
+    (void)snprintf(lineage, sizeof lineage, "line=b from=%0253d", 0);
+    DC_AUTO(dc_catalogue_done)
+    struct dc_catalogue c =
+        make_catalogue((const char *const[]){"line=a foreign", lineage, NULL});
+
+    memset(c.backups[1].owner.owner, 'a', 8);
+    assert_true(dc_history_has_diverged(&c, &c.backups[1], "data", text));
+}
+
 TEST(an_export_learns_that_a_restore_would_need_a_choice)
 {
     static const struct {

@@ -3,6 +3,7 @@
 #include "lib/scene.h"
 #include "lib/test.h"
 
+#include "catalogue/groups.h"
 #include "catalogue/retention_decision.h"
 #include "catalogue/source_id.h"
 
@@ -88,6 +89,15 @@ TEST(sources_or_else_names_identify_a_disk)
     scene_check("b.p.v.disk={} b.q.v.disk={}", rows, DC_LEN(rows), compare_two);
 }
 
+static bool is_grouping_skipped;
+
+__typeof__(dc_catalogue_group) __real_dc_catalogue_group, __wrap_dc_catalogue_group;
+void __wrap_dc_catalogue_group(struct dc_catalogue *c)
+{
+    if (!is_grouping_skipped)
+        __real_dc_catalogue_group(c);
+}
+
 static void prune(struct scene *s)
 {
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(s);
@@ -109,6 +119,7 @@ TEST(the_rules_apply_to_each_source)
     static const struct scene_case rows[] = {
         {"two sources", "", "r t"},
         {"one source", FROM(s, x) FROM(t, x), "t"},
+        {"a backup without a source", "b.t.v.disk.source=null", "r s t"},
         {"two of each", "last=2", "q r s t"},
         {"daily retention by the push's time",
          "daily=2 b.p.v.disk.time=1 b.q.v.disk.time=2 b.r.v.disk.time=900000", "p r s t"},
@@ -131,5 +142,8 @@ TEST(the_rules_apply_to_each_source)
          "last=2 b.r.v.logs.source=z b.t.v.logs.source=z b.s.v.logs.source=z", "r s t"},
     };
 
+    scene_check(TWO_DISKS, rows, DC_LEN(rows), prune);
+    /* Groups only make the search faster. */
+    is_grouping_skipped = true;
     scene_check(TWO_DISKS, rows, DC_LEN(rows), prune);
 }

@@ -26,6 +26,9 @@ static int read_all(struct bucket *b, struct dc_err *err)
     if (dc_catalogue_list(&b->top, bucket_get(b, "only", NULL), &b->catalogue, err) != 0)
         return -1;
     b->catalogue.manifests_version = bucket_get(b, "manifests-version", NULL);
+    if (bucket_has(b, "markers-first") &&
+        dc_catalogue_read_markers(&b->catalogue, NULL, SIZE_MAX, err) != 0)
+        return -1;
     return dc_catalogue_read_all(&b->catalogue, err);
 }
 
@@ -396,6 +399,41 @@ static const struct bucket_row only_the_requested_markers_are_read[] = {
 
 BUCKET_TEST(only_the_requested_markers_are_read, CHAIN "; export manual", read_markers_twice);
 
+static int read_latest(struct bucket *b, struct dc_err *err)
+{
+    struct dc_catalogue *c = &b->catalogue;
+
+    if (dc_catalogue_list(&b->top, NULL, c, err) != 0 ||
+        dc_catalogue_read_latest(c, bucket_get(b, "schedule", "db"), err) != 0)
+        return -1;
+    dc_catalogue_foreach (c, backup)
+        bucket_add(b, backup->volumes, "%s%s", backup->name, backup->needs ? "(all)" : "");
+    return 0;
+}
+
+#define DAYS "export Mon; export Tue; export Thu; "
+
+/* Thursday's backup begins at 604810. */
+static const struct bucket_row only_what_may_be_the_latest_is_read[] = {
+    {"no backup", "", ""},
+    {"one backup", "export Mon", "Mon"},
+    {"the others were stored days before", DAYS "export manual", "Thu"},
+    {"one was stored a day before", DAYS "date Mon/* 518410", "Mon Thu"},
+    {"one was stored a second earlier", DAYS "date Mon/* 518409", "Thu"},
+    {"the store has no dates", DAYS "date Mon/* 0", "Mon Thu"},
+    {"a marker changes the order", DAYS "date * 700000; edit Mon" OWNER " 345610|650000",
+     "Tue Thu Mon"},
+    {"the newest has no marker", DAYS "erase Thu" OWNER, "Mon Tue Thu"},
+    {"the newest is unfinished", "export Mon; export Thu; erase Thu" MANIFESTS, "Mon"},
+    {"another schedule", "export Mon; export web-19700109-000000", "Mon"},
+    {"only another schedule", "export web-19700109-000000", ""},
+    {"pushes", "push Mon; push Wed; push Thu", "Wed(all) Thu(all)"},
+    {"the newest is a push", "export Mon; push Thu", "Thu(all)"},
+    {"names without a time", "export a; export b; export Mon; schedule=", "a(all) b(all)"},
+};
+
+BUCKET_TEST(only_what_may_be_the_latest_is_read, "", read_latest);
+
 static int read_again(struct bucket *b, struct dc_err *err)
 {
     if (read_all(b, err) != 0 ||
@@ -407,6 +445,8 @@ static int read_again(struct bucket *b, struct dc_err *err)
 }
 
 static const struct bucket_row a_backup_is_read_at_most_once[] = {
+    {"its marker was read before", "export Mon; markers-first; count-reads",
+     "complete good reads=3"},
     {"one is stored and one is gone", "export Mon; gone=Tue; count-reads",
      "gone unowned reads=3"},
 };
@@ -430,6 +470,7 @@ static int read_with_cache(struct bucket *b, struct dc_err *err)
         if (dc_catalogue_list(&b->top, NULL, c, err) != 0)
             return -1;
         dc_summary_apply(c, cache, len);
+        c->cached_bytes = (size_t)bucket_get_number(b, "cached-bytes", 0);
         if (round == 1 && bucket_has(b, "reread")) {
             bucket_run_script(b, bucket_get(b, "reread", ""));
             json_decref(dc_steal(get_newest(b)->summary));
@@ -447,6 +488,11 @@ static int read_with_cache(struct bucket *b, struct dc_err *err)
 
 static const struct bucket_row the_cache_hides_no_change[] = {
     {"nothing changes", "count-reads", "complete good needs=Mon reads=0"},
+    {"the cache has room for one more marker", "count-reads; cached-bytes=8388607",
+     "complete good needs=Mon reads=1"},
+    {"the cache is full", "count-reads; cached-bytes=8388608",
+     "complete good needs=Mon reads=2"},
+    {"the base is archived", "then=archive Mon/disk.zst", "archived good needs=Mon"},
     {"memory runs out", "low-memory", "complete good needs=Mon"},
     {"losses are cached", "count-reads; " MARKER_LINES("indications LiveFiles"),
      "degraded good needs=Mon reads=0"},

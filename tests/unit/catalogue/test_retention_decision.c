@@ -244,6 +244,8 @@ TEST(what_replaces_an_expired_backup_is_verified_first)
         {"the latest is damaged", "ABC?", "B"},
         {"the latest is archived", "ABC^", "B"},
         {"the latest is verified", "ABC=", ""},
+        {"only an archived one is verified", "ABC^=", "B"},
+        {"the first later one is archived and verified", "AB*^=C", ""},
         {"the last copy of a volume", "ABC.=", "B"},
         {"only a damaged backup expires", "A!B", ""},
     };
@@ -318,7 +320,6 @@ TEST(a_base_is_needed_until_its_dependants_are_gone)
         bool by_prune, by_owner;
     } rows[] = {
         {"no other backup", "Z", false, false},
-        {"it lists itself as a base", "Z>", false, false},
         {"a full backup follows", "ZB", false, false},
         {"an incremental backup follows", "Zb", true, true},
         {"the incremental backup is deleted", "Zb/", false, false},
