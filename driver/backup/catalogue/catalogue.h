@@ -112,6 +112,8 @@ struct dc_catalogue {
     /* With `reads_oldest_version`, the version of the manifests that the user selected. */
     const char *manifests_version;
     unsigned outages; /* Reads that failed with a server or network error. */
+    /* The caller prunes no pushed backups, so `pushes` is freed as soon as one is read. */
+    bool discards_pushes;
 
     json_t *positions;   /* Map from each backup's name to its position. */
     json_t *groups;      /* See catalogue/groups.h. */

@@ -41,9 +41,12 @@ static int read_batch(struct dc_catalogue *c, struct dc_backup *const *batch, si
 {
     if (dc_prefetch_fetch(&c->prefetch, &c->top, err) != 0)
         return -1;
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         if ((depth == MARKERS ? dc_backup_read_marker : dc_backup_read)(c, batch[i], err) != 0)
             return -1;
+        if (c->discards_pushes)
+            json_decref(dc_steal(batch[i]->pushes));
+    }
     return 0;
 }
 

@@ -125,7 +125,9 @@ static int list_backups(struct sync *s, const struct dc_store_prefix *top, struc
     if (!needs_all)
         return 0;
     dc_catalogue_done(&s->c);
-    return dc_catalogue_list(top, NULL, &s->c, err);
+    const int rc = dc_catalogue_list(top, NULL, &s->c, err);
+    s->c.discards_pushes = true;
+    return rc;
 }
 
 static bool may_be_ours(const void *arg, const struct dc_backup *b)

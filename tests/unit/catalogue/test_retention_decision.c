@@ -107,6 +107,8 @@ static void check_row(const struct dc_prune_policy *k, const char *stored, const
     char kept[MOST + 1] = "";
     struct dc_err err = {0};
 
+    /* An earlier decision to keep everything must leave no trace. */
+    assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), 0);
     assert_int_equal(dc_catalogue_apply_retention(k, &c, &err), 0);
     dc_catalogue_foreach (&c, b)
         kept[strlen(kept)] = b->keep_reason ? b->name[0] : '\0';
@@ -258,6 +260,9 @@ TEST(what_replaces_an_expired_backup_is_verified_first)
         assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
         const struct dc_backup *next = dc_catalogue_find_backup_to_verify(&c);
         assert_string_equal(next ? next->name : "", rows[i].next);
+        /* Groups only make the search faster. */
+        json_decref(dc_steal(c.groups));
+        assert_ptr_equal(dc_catalogue_find_backup_to_verify(&c), next);
     }
 }
 
