@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "base/time/retention.h"
@@ -159,7 +160,8 @@ bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backu
         if (!is_candidate(other, b, volume) || is_superseded(c, other, b, volume))
             continue;
         describe_candidate(c, other, volume, ret);
-        lines++;
+        if (++lines > 1 && dc_ends_with(ret, "..."))
+            break;
     }
     return lines > 1;
 }

@@ -3,6 +3,8 @@
  * catalogue/read_backup.c - determines a backup's state and dependencies without reading its
  * data blocks.
  */
+#include "catalogue/read_backup.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -26,12 +28,7 @@
 #include "push/pending_record.h"
 #include "store/directory/directory.h"
 
-/*
- * An index is read in pieces of this size until its block list starts. A piece covers one
- * encrypted chunk.
- */
-#define INDEX_PIECE ((uint64_t)DC_AGE_ENCRYPTED_CHUNK + DC_KIB)
-#define NAME_SIZE   (DC_CHAIN_NAME + 32)
+#define NAME_SIZE (DC_CHAIN_NAME + 32)
 /*
  * A store may return 5xx for a single lost object. More such errors than this are treated as an
  * outage.
@@ -39,6 +36,8 @@
 #define OUTAGES_MAX   2u
 #define KEPT_TEXT_MAX (16 * DC_KIB)
 #define GZIP_MAGIC    0x1f
+/* The cache has no room for more. */
+#define KEPT_TEXTS_MAX (8 * DC_MIB)
 
 /* Appends a name to the array, unless it is invalid or already present. */
 static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
@@ -68,7 +67,8 @@ static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, con
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     for (size_t i = 0; i < DC_LEN(paths) && paths[i]; i++) {
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(paths[i], "/"), paths[i]);
-        if ((dc_chain_is_name(name) || (name[0] && json_object_get(c->directories, name))) &&
+        if ((dc_chain_is_name(name) ||
+             (name[0] && dc_listing_has_directory(&c->listing, name))) &&
             strcmp(name, b->name) != 0 && !dc_json_strings_contain(b->needs, name) &&
             json_array_append_new(b->needs, json_string(name)) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
@@ -77,11 +77,11 @@ static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, con
 }
 
 /* Returns the listing entry of the object VOLUME + ENDING, or NULL. */
-static const json_t *find_object(const struct dc_backup *b, const char *volume,
-                                 const char *ending, char ret_name[NAME_SIZE])
+static const struct dc_listed_object *find_object(const struct dc_backup *b, const char *volume,
+                                                  const char *ending, char ret_name[NAME_SIZE])
 {
     (void)snprintf(ret_name, NAME_SIZE, "%s%s", volume, ending);
-    return json_object_get(b->objects, ret_name);
+    return dc_directory_find(b->objects, ret_name);
 }
 
 /* Records a problem and the resulting state, unless one is already recorded. */
@@ -132,20 +132,25 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
 {
     const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
 
-    if (!json_object_get(b->objects, object))
+    if (!dc_directory_find(b->objects, object))
         return 0;
     const char *known = json_string_value(json_object_get(b->cached_objects, object));
     if (known)
         return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (dc_prefix_read(&prefix, object, ret, err) != 0)
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+    if (dc_prefetch_load(&c->prefetch, &prefix, b->objects, object, &text, err) != 0)
         return tolerate_read_error(c, b, err);
+    *ret = dc_steal(text.data);
     if (dc_is_newer_format(*ret)) {
         free(dc_steal(*ret));
         mark_newer(b);
         return 0;
     }
-    if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX)
+    if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX &&
+        c->cached_bytes < KEPT_TEXTS_MAX) {
         (void)dc_json_put(b->cached_objects, object, json_string(*ret));
+        c->cached_bytes += strlen(*ret);
+    }
     return 0;
 }
 
@@ -198,7 +203,7 @@ static int parse_marker(const struct dc_catalogue *c, struct dc_backup *b, const
      * Anyone could have added encrypted manifests next to the plain ones that the marker lists.
      * If a key is given, though, only encrypted manifests count.
      */
-    if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
+    if (!c->top.key && dc_directory_find(b->objects, DC_BACKUP_MANIFESTS) &&
         dc_marker_has_object(mark, DC_BACKUP_MANIFESTS))
         b->encrypted = false;
     for (const char *at = mark; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
@@ -219,13 +224,11 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
     static const char *const endings[] = {DC_CHAIN_ENDING, DC_CHAIN_CHANGES,
                                           DC_CHAIN_CHANGES DC_AGE_ENDING};
     const size_t n_endings = b->is_pushed ? 1 : DC_LEN(endings);
-    const char *name;
-    json_t *object;
 
-    json_object_foreach (b->objects, name, object)
+    dc_directory_foreach (b->objects, o)
         for (size_t i = 0; i < n_endings; i++)
-            if (dc_ends_with(name, endings[i]) &&
-                add_name(b->volumes, name, strlen(name) - strlen(endings[i]), err) != 0)
+            if (dc_ends_with(o->name, endings[i]) &&
+                add_name(b->volumes, o->name, strlen(o->name) - strlen(endings[i]), err) != 0)
                 return -1;
     return 0;
 }
@@ -272,7 +275,7 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
     if (resolve_record(c, b, index, text, err) != 0 ||
         (text && parse_push_marker(b, marker, text, err) != 0))
         return -1;
-    if (json_object_get(b->objects, index))
+    if (dc_directory_find(b->objects, index))
         return 0;
     if (add_dependency(c, b, b->record.since, err) != 0)
         return -1;
@@ -285,13 +288,12 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
 static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     char marker[NAME_SIZE];
-    const char *name;
-    json_t *item;
+    const json_t *item;
     size_t i;
 
     b->is_being_deleted = true;
-    json_object_foreach (b->objects, name, item)
-        if (dc_ends_with(name, DC_BACKUP_PUSH) && read_push_marker(c, b, name, err) != 0)
+    dc_directory_foreach (b->objects, o)
+        if (dc_ends_with(o->name, DC_BACKUP_PUSH) && read_push_marker(c, b, o->name, err) != 0)
             return -1;
     b->is_being_deleted &= b->pushes != NULL;
     json_array_foreach (b->volumes, i, item)
@@ -300,7 +302,7 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
     return 0;
 }
 
-static int read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+int dc_backup_read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
@@ -314,20 +316,6 @@ static int read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_er
     if (mark && b->owner.owner[0] && parse_marker(c, b, mark, err) != 0)
         return -1;
     return json_array_size(b->volumes) > 0 ? 0 : find_unmarked_volumes(b, err);
-}
-
-int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
-                              struct dc_err *err)
-{
-    for (size_t i = c->n; i-- > 0 && n > 0;) {
-        if (schedule && !dc_backup_is_of_schedule(c->backups[i].name, schedule))
-            continue;
-        if (read_marker(c, &c->backups[i], err) != 0)
-            return -1;
-        n--;
-    }
-    dc_catalogue_sort(c);
-    return 0;
 }
 
 /* --- The manifests --- */
@@ -414,13 +402,17 @@ static void free_index_head(struct index_head *h)
     dc_chain_index_done(&h->index);
 }
 
-static int load_index_head(const struct dc_store_prefix *f, const char *name, uint64_t size,
-                           struct index_head *h, struct dc_err *err)
+static int load_index_head(const struct dc_catalogue *c, const struct dc_backup *b,
+                           const struct dc_listed_object *listed, struct index_head *h,
+                           struct dc_err *err)
 {
+    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
+    const uint64_t size = listed->size;
+
     while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
            h->damage.kind == DC_OK) {
-        h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
-        if (dc_prefix_read_range(f, name, NULL, &h->range, err) != 0)
+        h->range.end = DC_MIN(size, h->range.end + DC_INDEX_PIECE);
+        if (dc_prefetch_read(&c->prefetch, &prefix, listed, &h->range, err) != 0)
             return -1;
     }
     if (h->damage.kind == DC_OK && (h->range.end == size || h->index.n_blocks == 0))
@@ -431,18 +423,18 @@ static int load_index_head(const struct dc_store_prefix *f, const char *name, ui
 
 /*
  * A listing does not follow symbolic links, so this looks up an object that it lacks. Sets *ret
- * to a new listing entry if the object exists.
+ * to the object's size if it exists.
  */
-static int describe_linked_object(const struct dc_catalogue *c, const char *path, json_t **ret,
-                                  struct dc_err *err)
+static int measure_linked_object(const struct dc_catalogue *c, const char *path, int64_t *ret,
+                                 struct dc_err *err)
 {
     struct dc_store_call call = DC_PREFIX_CALL(&c->top, STAT, path);
 
     if (call.store->type != &dc_store_directory)
         return 0;
     if (dc_store_run(&call, NULL, NULL, err) == 0) {
-        *ret = json_pack("{sI}", "size", (json_int_t)call.object.size);
-        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+        *ret = (int64_t)call.object.size;
+        return 0;
     }
     if (err->kind != DC_NOT_FOUND)
         return -1;
@@ -461,31 +453,42 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     const char *directory = slash ? strchr(o->reference, '/') + 1 : b->name;
     const size_t len = slash ? (size_t)(slash - directory) : strlen(directory);
     const char *name = slash ? slash + 1 : o->reference;
-    const json_t *objects = json_object_getn(c->directories, directory, len);
-    const json_t *listed = json_object_get(objects, name);
+    const struct dc_directory *objects = dc_listing_find(&c->listing, directory, len);
+    const struct dc_listed_object *listed = dc_directory_find(objects, name);
+    int64_t size = listed ? (int64_t)listed->size : -1;
     char path[2 * NAME_SIZE];
 
     (void)snprintf(path, sizeof path, "%.*s/%s", (int)len, directory, name);
-    dc_autojson json_t *linked = NULL;
-    if (!listed && describe_linked_object(c, path, &linked, err) != 0)
+    if (objects && objects->is_denied)
+        return add_dependency(c, b, path, err);
+    if (!listed && measure_linked_object(c, path, &size, err) != 0)
         return -1;
-    listed = listed ? listed : linked;
     /*
      * When reading oldest versions, the index may refer to a newer version than the listed one.
      */
-    const bool differs =
-        (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.reads_oldest_version;
+    const bool differs = (uint64_t)size != o->size && !c->top.reads_oldest_version;
 
-    b->is_archived |= dc_json_bool(listed, "archived");
-    if (!listed && (objects || !c->only))
+    b->is_archived |= listed && listed->is_archived;
+    if (size < 0)
         record_problem(b, DC_BACKUP_DAMAGED, "it needs %.*s/%s, which is missing", (int)len,
                        directory, name);
-    else if (listed && differs)
+    else if (differs)
         record_problem(b, DC_BACKUP_DAMAGED,
                        "it needs %.*s/%s to be %" PRIu64
                        " bytes long, but its size is %" PRId64,
-                       (int)len, directory, name, o->size, dc_json_int(listed, "size"));
+                       (int)len, directory, name, o->size, size);
     return add_dependency(c, b, path, err);
+}
+
+static int check_objects(struct dc_catalogue *c, struct dc_backup *b,
+                         const struct dc_chain_index *index, struct dc_err *err)
+{
+    if (dc_catalogue_list_bases(c, index, err) != 0)
+        return -1;
+    for (unsigned i = 0; i < index->n_objects; i++)
+        if (check_object(c, b, &index->objects[i], err) != 0)
+            return -1;
+    return 0;
 }
 
 /*
@@ -523,9 +526,8 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     struct index_head h = {
         .range.take = parse_head,
         .parser = {.index = &h.index, .key = b->encrypted ? c->top.key : NULL}};
-    const struct dc_store_prefix prefix = dc_catalogue_prefix(c, b);
     char name[NAME_SIZE], whole[NAME_SIZE];
-    const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
+    const struct dc_listed_object *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
 
     if (!listed) {
         /*
@@ -536,8 +538,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
             (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
             return 0;
         record_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
-    } else if (load_index_head(&prefix, name, (uint64_t)dc_json_int(listed, "size"), &h, err) !=
-               0) {
+    } else if (load_index_head(c, b, listed, &h, err) != 0) {
         if (err->kind == DC_UNSUPPORTED) {
             b->is_archived = true;
             dc_err_clear(err);
@@ -553,10 +554,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
             mark_newer(b);
         record_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
     } else {
-        for (unsigned i = 0; i < h.index.n_objects; i++)
-            if (check_object(c, b, &h.index.objects[i], err) != 0)
-                return -1;
-        return 0;
+        return check_objects(c, b, &h.index, err);
     }
     return read_etags(c, b, volume, err);
 }
@@ -585,19 +583,17 @@ static void parse_drill_file(struct dc_backup *b, const char *text)
     b->drill = drill;
 }
 
-int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+int dc_backup_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *drill = NULL;
     const json_t *volume;
     size_t i;
 
-    if (b->needs || !b->objects)
-        return 0;
     b->missing = json_array();
     b->needs = json_array();
     if (!b->needs)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (read_marker(c, b, err) != 0 ||
+    if (dc_backup_read_marker(c, b, err) != 0 ||
         read_text(c, b, DC_BACKUP_DRILL_FILE, &drill, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
@@ -631,6 +627,8 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     return 0;
 }
 
+/* --- Access --- */
+
 int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err)
 {
     if (b->state == DC_BACKUP_NEEDS_KEY)
@@ -653,15 +651,6 @@ int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err)
         refused = b;
     }
     return refused ? dc_backup_check_access(refused, err) : 0;
-}
-
-int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
-{
-    dc_catalogue_foreach (c, b)
-        if (dc_catalogue_read(c, b, err) != 0)
-            return -1;
-    dc_catalogue_sort(c);
-    return dc_catalogue_check_access(c, err);
 }
 
 /*

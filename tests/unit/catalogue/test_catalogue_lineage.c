@@ -137,6 +137,9 @@ TEST(unrelated_lines_are_offered_as_candidates)
         {"the latest backup is unfinished", {"line=a", "line=a unfinished"}, DAY(2) CREATED(2)},
         {"the first backup is unfinished", {"line=a unfinished", "line=a"}, DAY(3) CREATED(3)},
         {"a backup of another volume", {"line=a logs", "line=b"}, DAY(3) CREATED(3)},
+        {"three lines",
+         {"line=a", "line=b", "line=c"},
+         DAY(4) CREATED(4) ", " DAY(3) CREATED(3) ", " DAY(2) CREATED(2)},
         {"a deleted backup", {"line=a deleted", "line=b"}, DAY(3) CREATED(3)},
         {"empty starts with and without an owner",
          {"unowned start=empty", "unfinished foreign", "start=empty"},
@@ -181,6 +184,19 @@ TEST(a_long_list_of_candidates_is_truncated)
         assert_true(dc_history_has_diverged(&c, &c.backups[1], "data", text));
         assert_string_equal(text + DC_CANDIDATES_SIZE - 4, len == fits ? "0Z)" : "...");
     }
+}
+
+TEST(a_candidate_that_fills_the_list_hides_no_split)
+{
+    char lineage[DC_LINEAGE_SIZE], text[DC_CANDIDATES_SIZE];
+
+    (void)snprintf(lineage, sizeof lineage, "line=b from=%0253d", 0);
+    DC_AUTO(dc_catalogue_done)
+    struct dc_catalogue c =
+        make_catalogue((const char *const[]){"line=a foreign", lineage, NULL});
+
+    memset(c.backups[1].owner.owner, 'a', 8);
+    assert_true(dc_history_has_diverged(&c, &c.backups[1], "data", text));
 }
 
 TEST(an_export_learns_that_a_restore_would_need_a_choice)

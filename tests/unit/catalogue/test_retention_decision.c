@@ -107,6 +107,8 @@ static void check_row(const struct dc_prune_policy *k, const char *stored, const
     char kept[MOST + 1] = "";
     struct dc_err err = {0};
 
+    /* An earlier decision to keep everything must leave no trace. */
+    assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), 0);
     assert_int_equal(dc_catalogue_apply_retention(k, &c, &err), 0);
     dc_catalogue_foreach (&c, b)
         kept[strlen(kept)] = b->keep_reason ? b->name[0] : '\0';
@@ -244,6 +246,8 @@ TEST(what_replaces_an_expired_backup_is_verified_first)
         {"the latest is damaged", "ABC?", "B"},
         {"the latest is archived", "ABC^", "B"},
         {"the latest is verified", "ABC=", ""},
+        {"only an archived one is verified", "ABC^=", "B"},
+        {"the first later one is archived and verified", "AB*^=C", ""},
         {"the last copy of a volume", "ABC.=", "B"},
         {"only a damaged backup expires", "A!B", ""},
     };
@@ -256,6 +260,9 @@ TEST(what_replaces_an_expired_backup_is_verified_first)
         assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
         const struct dc_backup *next = dc_catalogue_find_backup_to_verify(&c);
         assert_string_equal(next ? next->name : "", rows[i].next);
+        /* Groups only make the search faster. */
+        json_decref(dc_steal(c.groups));
+        assert_ptr_equal(dc_catalogue_find_backup_to_verify(&c), next);
     }
 }
 
@@ -301,6 +308,15 @@ TEST(an_unfinished_backup_is_pruned_after_a_silent_day)
     }
 }
 
+static bool is_needed(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                      const struct dc_backup *base)
+{
+    dc_catalogue_clear_marks(c);
+    dc_catalogue_foreach (c, b)
+        dc_catalogue_mark_needed(k, c, b);
+    return dc_backup_is_marked(c, base);
+}
+
 TEST(a_base_is_needed_until_its_dependants_are_gone)
 {
     static const struct {
@@ -309,7 +325,6 @@ TEST(a_base_is_needed_until_its_dependants_are_gone)
         bool by_prune, by_owner;
     } rows[] = {
         {"no other backup", "Z", false, false},
-        {"it lists itself as a base", "Z>", false, false},
         {"a full backup follows", "ZB", false, false},
         {"an incremental backup follows", "Zb", true, true},
         {"the incremental backup is deleted", "Zb/", false, false},
@@ -332,9 +347,8 @@ TEST(a_base_is_needed_until_its_dependants_are_gone)
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         const struct dc_backup *z = dc_catalogue_find(&c, "Z");
 
-        if (dc_backup_has_dependents(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
-            dc_backup_has_dependents(&(struct dc_prune_policy){.is_owner = true}, &c, z) !=
-                rows[i].by_owner)
+        if (is_needed(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
+            is_needed(&(struct dc_prune_policy){.is_owner = true}, &c, z) != rows[i].by_owner)
             fail_msg("%s: %s", rows[i].name, rows[i].stored);
     }
 }
