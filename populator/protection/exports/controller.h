@@ -29,6 +29,7 @@ struct dc_ex_context {
     struct dc_agents *agents;
     struct dc_token_exchanges credentials;
     unsigned n_delta_queries; /* The running queries for changed blocks. */
+    unsigned n_delta_reports; /* The same for delta_reports.c, which has its own limit. */
     /* Metrics. */
     struct dc_coverage_metrics coverage;
     struct dc_family *schedules, *last_backups, *last_captures, *deadlines;

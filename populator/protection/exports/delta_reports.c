@@ -12,15 +12,19 @@
 
 #include "base/system/required_memory.h"
 #include "exports/controller.h"
+#include "exports/transfer/capture_facts.h"
 #include "runtime/process/runtime.h"
 #include "shared/snapshot_metadata/delta_query.h"
 #include "shared/snapshot_metadata/delta_report.h"
 
 #define QUERY_TIMEOUT_MS 120000
+/* Each query has a thread, and makes the storage work. Further ones are retried. */
+#define MAX_QUERIES 4
 
 struct report_job {
     struct dc_side_job job;
     json_t *base, *target; /* The VolumeSnapshotContents. */
+    struct dc_ex_context *context;
     struct dc_delta_query *query;
     char *report;
 };
@@ -36,7 +40,8 @@ static void end_query(void *arg, struct dc_block_map *map, const struct dc_err *
 static int start_query(struct dc_side_job *job, void *context, struct dc_err *err)
 {
     struct report_job *j = (struct report_job *)job;
-    const struct dc_runtime *rt = dc_work_runtime(((struct dc_ex_context *)context)->work);
+    struct dc_ex_context *c = context;
+    const struct dc_runtime *rt = dc_work_runtime(c->work);
     const struct dc_delta_request request = {
         .driver = dc_json_text_or_empty(j->target, "spec.driver"),
         .account_ns = rt->config->ns,
@@ -46,6 +51,10 @@ static int start_query(struct dc_side_job *job, void *context, struct dc_err *er
         .capacity_bytes = dc_json_int(j->target, "status.restoreSize"),
         .timeout_ms = QUERY_TIMEOUT_MS};
 
+    if (c->n_delta_reports == MAX_QUERIES)
+        return dc_fail(err, DC_BUSY, 0, "%d other snapshots are being compared", MAX_QUERIES);
+    j->context = c;
+    c->n_delta_reports++;
     return dc_delta_query_start(rt->loop, rt->kube, &request, end_query, j, &j->query, err);
 }
 
@@ -53,24 +62,12 @@ static void clear_job(struct dc_side_job *job)
 {
     struct report_job *j = (struct report_job *)job;
 
+    if (j->context)
+        j->context->n_delta_reports--;
     dc_delta_query_free(j->query);
     json_decref(j->base);
     json_decref(j->target);
     free(j->report);
-}
-
-/* Returns NULL unless the snapshot exists, is ready, and is bound in both directions. */
-static const json_t *find_ready_content(struct dc_view *v, const json_t *snapshot)
-{
-    const json_t *content =
-        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
-                    dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
-
-    return dc_json_bool(content, "status.readyToUse") &&
-                   dc_json_str(content, "status.snapshotHandle") &&
-                   dc_json_text_is(content, "spec.volumeSnapshotRef.uid", dc_uid(snapshot))
-               ? content
-               : NULL;
 }
 
 static bool awaits_report(const struct dc_runtime_config *config, const json_t *snapshot)
@@ -91,8 +88,8 @@ static void reconcile_request(struct dc_view *v, const json_t *snapshot, void *s
                            ((const struct report_job *)v->job)->report));
         return;
     }
-    const json_t *target = find_ready_content(v, snapshot);
-    const json_t *base = find_ready_content(
+    const json_t *target = dc_ex_find_ready_content(v, snapshot);
+    const json_t *base = dc_ex_find_ready_content(
         v, dc_view_get(v, DC_KUBE_SNAPSHOT, dc_namespace(snapshot),
                        dc_json_annotation(snapshot, DC_ANNOTATION_CHANGES_SINCE)));
 

@@ -24,6 +24,19 @@ static const json_t *find_item(const json_t *snapshot, const char *claim_name)
     return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", claim_name);
 }
 
+const json_t *dc_ex_find_ready_content(struct dc_view *v, const json_t *snapshot)
+{
+    const json_t *content =
+        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
+                    dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
+
+    return dc_json_bool(content, "status.readyToUse") &&
+                   dc_json_str(content, "status.snapshotHandle") &&
+                   dc_json_text_is(content, "spec.volumeSnapshotRef.uid", dc_uid(snapshot))
+               ? content
+               : NULL;
+}
+
 /*
  * Returns the VolumeSnapshotContent of a ready snapshot, or NULL. A VolumeSnapshot that is newer
  * than `copy` has taken the name of the one from which that PVC was restored.
@@ -33,18 +46,11 @@ static const json_t *find_content(struct dc_view *v, const char *ns, const json_
 {
     const json_t *snapshot =
         dc_view_get(v, DC_KUBE_SNAPSHOT, ns, dc_json_str(item, "volumeSnapshotName"));
-    const json_t *content =
-        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
-                    dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
 
     if (copy && dc_time_s(snapshot, "metadata.creationTimestamp") >
                     dc_time_s(copy, "metadata.creationTimestamp"))
         return NULL;
-    return dc_json_bool(content, "status.readyToUse") &&
-                   dc_json_str(content, "status.snapshotHandle") &&
-                   dc_json_text_is(content, "spec.volumeSnapshotRef.uid", dc_uid(snapshot))
-               ? content
-               : NULL;
+    return dc_ex_find_ready_content(v, snapshot);
 }
 
 static void make_snapshot_id(const json_t *content, char ret[DC_SHA256_HEX])

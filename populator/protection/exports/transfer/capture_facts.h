@@ -34,3 +34,9 @@ struct dc_ex_capture_facts {
 struct dc_ex_capture_facts dc_ex_observe_capture(struct dc_view *v, const json_t *export,
                                                  const json_t *snapshot, const char *claim_name,
                                                  const json_t *copy);
+
+/*
+ * Returns a VolumeSnapshot's content if that is ready and bound to it, and otherwise NULL.
+ * Accepts NULL.
+ */
+const json_t *dc_ex_find_ready_content(struct dc_view *v, const json_t *snapshot);
