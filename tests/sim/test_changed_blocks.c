@@ -10,6 +10,7 @@
 #include "runtime/storage/traits.h"
 #include "schedules/change_tracking.h"
 #include "shared/snapshot_metadata/delta_query.h"
+#include "shared/snapshot_metadata/delta_report.h"
 #include "sim/exports_fixture.h"
 #include "snapshots/controller.h"
 
@@ -193,6 +194,37 @@ static void distrusts_a_driver_that_hides_a_change(void)
     expect_skipped_data();
 }
 
+static const char *get_report(const json_t *snapshot)
+{
+    return dc_json_annotation(sim_latest(snapshot), DC_ANNOTATION_CHANGES);
+}
+
+/* There are more requests than the controller runs at once. */
+static void answers_the_storage_class_test(void)
+{
+    const json_t *snapshots[7];
+
+    begin();
+    for (size_t i = 0; i < DC_LEN(snapshots); i++) {
+        snapshots[i] = sim_create("{kind: VolumeSnapshot, metadata: {namespace: " NS
+                                  ", name: s%zu}, spec: {source: {persistentVolumeClaimName: "
+                                  "data}}}",
+                                  i);
+        sim_await(dc_json_bool(sim_latest(snapshots[i]), "status.readyToUse"));
+    }
+    for (size_t i = 1; i < DC_LEN(snapshots); i++)
+        sim_patch(snapshots[i],
+                  "{metadata: {annotations: {" DC_ANNOTATION_CHANGES_SINCE ": s0}}}");
+    for (size_t i = 1; i < DC_LEN(snapshots); i++) {
+        sim_await(get_report(snapshots[i]));
+        assert_string_equal(get_report(snapshots[i]), "{\"changed\":[]}");
+    }
+    world.fails = true;
+    sim_patch(snapshots[1], "{metadata: {annotations: {" DC_ANNOTATION_CHANGES ": null}}}");
+    sim_await(get_report(snapshots[1]));
+    assert_non_null(strstr(get_report(snapshots[1]), "the service is down"));
+}
+
 /* Returns the base, which is kept while the bucket rejects the next backup. */
 static const json_t *block_next_backup(void)
 {
@@ -237,6 +269,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(keeps_the_base_until_the_next_backup, .max_runs = 24),
     SCENARIO(reads_everything_without_an_answer, .max_runs = 6),
     SCENARIO(distrusts_a_driver_that_hides_a_change, .calm_only = true),
+    SCENARIO(answers_the_storage_class_test, .max_runs = 6),
     SCENARIO(releases_it_with_the_schedule, .max_runs = 6),
     SCENARIO(releases_it_with_the_export, .max_runs = 3),
     SCENARIO(releases_it_with_the_pvc, .max_runs = 3),
