@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "age/age.h"
@@ -470,16 +471,18 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
  * Only the first write to a clean page of a mapping sets a file's timestamps. Once the file
  * system is flushed, every later write does. Without that, the next push reads everything.
  */
-static struct dc_capture capture_directory(const struct push_command *c)
+static void capture_directory(const struct push_command *c, struct dc_push_spec *spec)
 {
     dc_autoclose int dir = open(c->s->source, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const struct dc_capture now = {.time = dc_clock_wall_ms() / 1000,
-                                   .source = dc_capture_hash_id(c->source_id)};
+    const int64_t now_s = dc_clock_wall_ms() / 1000;
+    struct statvfs fs;
 
-    if (dir < 0 || !is_push_to_chain(c->s) ||
+    if (dir < 0 || !is_push_to_chain(c->s) || fstatvfs(dir, &fs) != 0 ||
         (dc_fs_has_trait(dir, DC_FS_RELIABLE_CTIME) && syncfs(dir) != 0))
-        return (struct dc_capture){0};
-    return now;
+        return;
+    spec->capture =
+        (struct dc_capture){.time = now_s, .source = dc_capture_hash_id(c->source_id)};
+    spec->may_be_snapshot = fs.f_flag & ST_RDONLY;
 }
 
 static int run_push(struct push_command *c, struct dc_push_spec *spec,
@@ -494,7 +497,7 @@ static int run_push(struct push_command *c, struct dc_push_spec *spec,
                                  c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
                                  &stop, err) == 0) {
         spec->loop = c->loop;
-        spec->capture = capture_directory(c);
+        capture_directory(c, spec);
         copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
         rc = dc_push(&(struct dc_sandbox_options){.mode = (enum dc_sandboxing)c->s->sandboxing},
                      spec, ret, err);

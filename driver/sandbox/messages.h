@@ -32,9 +32,9 @@
 #define SANDBOX_JOBS_MAX 64
 /*
  * A fill needs one spill file, plus one for each of its at most three restarts. Listing a tree
- * needs five, and its table one more.
+ * needs five, and a push two more for its table and the base's, in up to three attempts.
  */
-#define SANDBOX_SPILLS_MAX 9
+#define SANDBOX_SPILLS_MAX 24
 
 /*
  * The child's file descriptors. 0 is the source if that is a stream. 1 and 2 are a pipe to the

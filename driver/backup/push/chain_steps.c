@@ -236,6 +236,7 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
     /* Free the part buffers to make room for the index text. */
     dc_part_reader_free(dc_steal(p->reader));
     dc_changed_blocks_free_base(&p->changes);
+    dc_skipping_finish(&p->skipping, &p->table);
     /* Verification may have taken hours, in which the old backup may have become a base. */
     if (p->spec->is_standalone && dc_push_check_target(p, err) != 0)
         return -1;
@@ -247,7 +248,6 @@ int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
-    dc_skipping_summarise(&p->skipping, &p->table);
     if (dc_push_is_live(p))
         report_live_archive(p);
     dc_push_report_progress(p);

@@ -81,6 +81,8 @@ struct dc_push_spec {
      * push and the next one read everything.
      */
     struct dc_capture capture;
+    /* The source may be a snapshot that is much older than `capture.time`. */
+    bool may_be_snapshot;
     struct dc_changed_units changes;
     uint32_t user; /* Who reads the files, which decides the attributes that are visible. */
     bool reads_everything; /* Even what seems unchanged. */

@@ -74,6 +74,7 @@ static int add_entry(struct dc_table_recorder *r, const struct dc_table_entry *e
     r->record.entries++;
     r->record.inodes += !e->is_hard_link;
     r->record.space += e->space;
+    r->newest_ctime_s = DC_MAX(r->newest_ctime_s, e->ctime_s);
     r->regular_files += S_ISREG(e->mode);
     r->recorded_end += e->archive_bytes;
     return 0;
@@ -121,7 +122,8 @@ static int open_file(struct dc_table_recorder *r, struct dc_err *err)
                             &r->file, err) != 0)
         return -1;
     e->archive_bytes = l->member.end - l->member.start;
-    e->fingerprint = l->member.fingerprint;
+    e->fingerprint =
+        dc_tar_cursor_is_as_listed(r->cursor, &r->file.stat) ? l->member.fingerprint : 0;
     e->header_bytes = e->fingerprint ? (uint32_t)(l->member.content - l->member.start) : 0;
     if (l->link)
         dc_file_record_set_hard_link(&r->file, dc_file_record_get_path(l->link));

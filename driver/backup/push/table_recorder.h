@@ -23,6 +23,7 @@ struct dc_table_recorder {
     /* Optional. Supplies the entries of files that need not be read. */
     struct dc_unchanged_files *unchanged;
     uint64_t regular_files;
+    int64_t newest_ctime_s;
     struct dc_table_writer *writer;
     struct spool pages; /* The `files` section. */
 

@@ -48,7 +48,7 @@ struct dc_tar_file {
 struct reading_state {
     /* Kept for the next read, with its buffers and its writer of headers. */
     struct dc_tar_cursor *_Atomic idle_cursor;
-    _Atomic enum dc_tar_difference difference;
+    atomic_bool has_wrong_hint;
     struct member_read_ahead ahead;
 };
 
@@ -295,6 +295,11 @@ int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *
     return 0;
 }
 
+bool dc_tar_cursor_is_as_listed(const struct dc_tar_cursor *c, const struct stat *now)
+{
+    return member_hash_version(now) == c->member.version;
+}
+
 static int check_version(const struct member *m, const struct stat *now, struct dc_err *err)
 {
     const bool is_same = m->is_regular == S_ISREG(now->st_mode) &&
@@ -319,9 +324,9 @@ void dc_tar_file_limit_read_ahead(struct dc_tar_file *t,
     t->reading->ahead.filter_arg = arg;
 }
 
-enum dc_tar_difference dc_tar_file_get_difference(const struct dc_tar_file *t)
+bool dc_tar_file_has_wrong_hint(const struct dc_tar_file *t)
 {
-    return t->reading->difference;
+    return t->reading->has_wrong_hint;
 }
 
 static int write_header(struct dc_tar_cursor *c, struct tar_entry *e, struct dc_err *err)
@@ -331,16 +336,6 @@ static int write_header(struct dc_tar_cursor *c, struct tar_entry *e, struct dc_
     if (member_list_get_map(&c->tar->list, &c->member, &e->map, err) != 0)
         return -1;
     return tar_entry_write_header(e, &c->writer, err);
-}
-
-static enum dc_tar_difference compare_with_list(const struct member *m,
-                                                const struct tar_entry *e)
-{
-    if (member_hash_version(&e->stat) != m->version)
-        return DC_TAR_CHANGED_SINCE_SCAN;
-    return m->is_hinted && member_hash_fingerprint(&e->stat, &e->head) != m->fingerprint
-               ? DC_TAR_WRONG_HINT
-               : DC_TAR_AS_LISTED;
 }
 
 static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *ret,
@@ -358,10 +353,10 @@ static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *re
     if (tar_entry_open(&spec, ret, err) != 0 ||
         check_version(&c->member, &ret->stat, err) != 0 || write_header(c, ret, err) != 0)
         return add_path_to_error(f.path, err);
-    const enum dc_tar_difference difference = compare_with_list(&c->member, ret);
-    if (difference > c->tar->reading->difference)
-        c->tar->reading->difference = difference;
-    if (difference != DC_TAR_WRONG_HINT && ret->size == f.member.end - f.member.start)
+    if (c->member.is_hinted && dc_tar_cursor_is_as_listed(c, &ret->stat) &&
+        member_hash_fingerprint(&ret->stat, &ret->head) != c->member.fingerprint)
+        c->tar->reading->has_wrong_hint = true;
+    else if (ret->size == f.member.end - f.member.start)
         return 0;
     (void)tar_entry_fail_changed(err);
     return add_path_to_error(f.path, err);

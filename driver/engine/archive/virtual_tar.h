@@ -82,15 +82,8 @@ void dc_tar_file_limit_read_ahead(struct dc_tar_file *t,
                                   uint64_t (*filter)(const void *arg, uint64_t off),
                                   const void *arg);
 
-/* How a member that was read has differed from the list. */
-enum dc_tar_difference {
-    DC_TAR_AS_LISTED,
-    /* Something other than a regular file has changed since the scan. The read succeeded. */
-    DC_TAR_CHANGED_SINCE_SCAN,
-    /* A header differs from its hint, although the timestamps do not. The read failed. */
-    DC_TAR_WRONG_HINT,
-};
-enum dc_tar_difference dc_tar_file_get_difference(const struct dc_tar_file *t);
+/* Returns whether a read has failed because a header differs from its hint. */
+bool dc_tar_file_has_wrong_hint(const struct dc_tar_file *t);
 
 /* Goes through the listed files, and is fastest in their order. For one thread at a time. */
 struct dc_tar_cursor;
@@ -113,6 +106,8 @@ int dc_tar_cursor_get(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *
 /* The same, without opening the directory. */
 int dc_tar_cursor_describe(struct dc_tar_cursor *c, size_t i, struct dc_listed_file *ret,
                            struct dc_err *err);
+/* Returns whether the current member, of any type, has the size and times of the list. */
+bool dc_tar_cursor_is_as_listed(const struct dc_tar_cursor *c, const struct stat *now);
 /*
  * Fails with DC_CHANGED, and the path, if `now` shows that the current member has changed since
  * it was listed. Only regular files are compared.

@@ -241,6 +241,19 @@ TEST(a_file_with_recent_timestamps_is_read_again)
     assert_int_equal(munmap(page, 1), 0);
 }
 
+TEST(the_last_changes_in_a_snapshot_of_unknown_age_are_read_again)
+{
+    struct dc_push_spec spec = make_spec();
+
+    make_tree();
+    char *page = map_dirty_page("tree/d05/17", 0);
+    spec.may_be_snapshot = true;
+    (void)back_up(0, spec);
+    page[0]++;
+    assert_int_equal(back_up(1, spec).files_skipped, 0);
+    assert_int_equal(munmap(page, 1), 0);
+}
+
 /* The double of a file system that changes a byte without any trace. */
 static struct stat corrupted;
 static uint64_t corrupted_at;
@@ -289,6 +302,19 @@ TEST(a_hidden_change_in_a_block_that_is_read_anyway_is_found_at_once)
 
     assert_true(s.found_hidden_change);
     assert_int_equal(s.files_skipped, 0);
+    corrupted.st_ino = 0;
+}
+
+TEST(reading_everything_reveals_a_hidden_change)
+{
+    struct dc_push_spec spec = make_spec();
+
+    make_tree();
+    (void)back_up(0, spec);
+    assert_int_equal(stat("tree/d05/17", &corrupted), 0);
+    corrupted_at = 0;
+    spec.reads_everything = true;
+    assert_true(back_up(1, spec).found_hidden_change);
     corrupted.st_ino = 0;
 }
 

@@ -131,7 +131,7 @@ static int take_piece(struct dc_changed_blocks *c, struct dc_piece_queue *from, 
     if (number >= c->zeros_end && dc_piece_queue_take(from, ret, err) != 0)
         return -1;
     if (c->known && !(*ret)->is_zero && dc_bit_set_has(&c->known->reread_zeros, number))
-        return dc_known_blocks_fail_hidden_change(c->known, err);
+        return dc_known_blocks_fail_mismatch(c->known, err);
     /* A large block can take a while, and its second pass must not count as going back. */
     c->disk_done = DC_MAX(c->disk_done, dc_exported_piece_start(&c->file->disk, number + 1));
     return 0;
@@ -240,7 +240,7 @@ static int skip_if_unchanged(struct dc_changed_blocks *c,
             return -1;
     } while (++number < c->end);
     if (known && !dc_block_set_has_at(&c->base, known->base, &c->block))
-        return dc_known_blocks_fail_hidden_change(c->known, err);
+        return dc_known_blocks_fail_mismatch(c->known, err);
     const struct dc_chain_block *found =
         x->n_blocks > 0 ? dc_block_set_find(&c->base, &c->block, &x->blocks[x->n_blocks - 1])
                         : NULL;

@@ -67,9 +67,9 @@ void dc_known_blocks_truncate(struct dc_known_blocks *k, size_t n)
         k->skipped_bytes -= k->blocks[k->n - 1].is_reread ? 0 : k->blocks[k->n - 1].bytes;
 }
 
-int dc_known_blocks_fail_hidden_change(struct dc_known_blocks *k, struct dc_err *err)
+int dc_known_blocks_fail_mismatch(struct dc_known_blocks *k, struct dc_err *err)
 {
-    k->found_hidden_change = true;
+    k->has_mismatch = true;
     return dc_fail(err, DC_CHANGED, 0,
                    "data that seemed unchanged differs from the base backup");
 }

@@ -26,7 +26,7 @@ struct dc_known_blocks {
     /* Unchanged pieces of a device's merged zeros. Those whose turn it is are in the second set. */
     struct dc_bit_set zeros, reread_zeros;
     uint64_t skipped_bytes;
-    bool found_hidden_change;
+    bool has_mismatch;
 
     /* --- Private --- */
     const struct dc_block_set *base;
@@ -46,5 +46,5 @@ void dc_known_blocks_finish(struct dc_known_blocks *k);
 /* Forgets all but the first n blocks, apart from `needed`. */
 void dc_known_blocks_truncate(struct dc_known_blocks *k, size_t n);
 
-/* Records that data has changed although it seemed not to. Returns -1. */
-int dc_known_blocks_fail_hidden_change(struct dc_known_blocks *k, struct dc_err *err);
+/* Records that data differs from the base although it seemed unchanged. Returns -1. */
+int dc_known_blocks_fail_mismatch(struct dc_known_blocks *k, struct dc_err *err);

@@ -8,16 +8,26 @@
 #include "push/incremental/unchanged_units.h"
 
 /* Keeps the first reason. */
-static void read_everything(struct dc_skipping *s, const char *reason)
+static void set_reason(struct dc_skipping *s, const char *reason)
 {
-    if (reason && !s->summary.full_read_reason[0])
+    if (!s->summary.full_read_reason[0])
         (void)snprintf(s->summary.full_read_reason, sizeof s->summary.full_read_reason,
                        "%.255s", reason);
 }
 
+/* Gives up on the base's table, unless `reason` is NULL. */
+static void read_everything(struct dc_skipping *s, const char *reason)
+{
+    if (!reason)
+        return;
+    set_reason(s, reason);
+    s->is_comparable = false;
+    dc_skipping_done(s);
+}
+
 static bool may_skip(const struct dc_skipping *s)
 {
-    return s->has_table && !s->summary.full_read_reason[0];
+    return s->is_comparable && !s->is_forced;
 }
 
 /* Turns any error but a cancellation into a reason. */
@@ -43,6 +53,9 @@ void dc_skipping_init(struct dc_skipping *s, const struct dc_push_spec *spec,
                    spec->remote != NULL, (unsigned)spec->user);
     *s = (struct dc_skipping){.spec = spec, .capture = spec->capture, .summary = *earlier};
     s->capture.reader = dc_capture_hash_id(reader);
+    if (spec->reads_everything)
+        set_reason(s, "this was requested");
+    s->is_forced = s->summary.full_read_reason[0] != '\0';
 }
 
 void dc_skipping_done(struct dc_skipping *s)
@@ -54,29 +67,36 @@ void dc_skipping_done(struct dc_skipping *s)
 
 /* --- Before the scan --- */
 
+static const char *judge_table(const struct dc_skipping *s)
+{
+    const struct dc_table_head *base = &s->table.head;
+
+    if (base->record.is_gzip != (s->spec->format == DC_EXPORT_GZIP))
+        return "the base backup has another compression";
+    return base->record.kind == DC_BACKUP_FILES
+               ? dc_capture_judge_files(&s->capture, &base->capture)
+               : NULL;
+}
+
 int dc_skipping_load_table(struct dc_skipping *s, const struct dc_store_prefix *f,
                            const struct dc_chain_index *base, const char *index_sha256,
                            struct dc_err *err)
 {
     if (base->n_blocks == 0)
         return 0;
-    if (s->spec->reads_everything)
-        read_everything(s, "this was requested");
-    if (base->block_bytes == 0)
-        read_everything(s,
-                        "the chain has an index of version 1 or 2 until its next full backup");
-    if (s->summary.full_read_reason[0])
+    if (s->capture.source == 0 || base->block_bytes == 0) {
+        set_reason(s, s->capture.source == 0
+                          ? "the volume's origin is unknown"
+                          : "the chain has an index of version 2 until its next full backup");
         return 0;
+    }
     if (dc_base_table_load(&s->table, f, base->objects[base->n_objects - 1].reference,
                            index_sha256, s->spec->spill_dir, err) != 0)
         return absorb_error(s, err);
-    s->has_table = true;
+    s->is_comparable = true;
     s->capture.turn =
         dc_capture_choose_turn(&s->capture, &s->table.head.capture, base->n_objects == 1);
-    if (s->table.head.record.is_gzip != (s->spec->format == DC_EXPORT_GZIP))
-        read_everything(s, "the base backup has another compression");
-    if (s->table.head.record.kind == DC_BACKUP_FILES)
-        read_everything(s, dc_capture_judge_files(&s->capture, &s->table.head.capture));
+    read_everything(s, judge_table(s));
     return 0;
 }
 
@@ -138,12 +158,13 @@ static int find_known_blocks(struct dc_skipping *s, struct dc_changed_blocks *c,
         .method = &c->method,
         .zeros = dc_compressors_get_zeros(c->file->compressors)};
 
-    if (dc_known_blocks_init(&s->known, &c->base, c->layout.pieces, s->capture.turn, err) != 0)
+    if (!s->is_forced &&
+        dc_known_blocks_init(&s->known, &c->base, c->layout.pieces, s->capture.turn, err) != 0)
         return -1;
     if (!c->file->disk.disk.tree)
-        return dc_unchanged_units_find(&units, &s->known, err);
+        return s->is_forced ? 0 : dc_unchanged_units_find(&units, &s->known, err);
     s->files = (struct dc_unchanged_files){
-        .disk = &c->file->disk, .table = &s->table, .known = &s->known};
+        .disk = &c->file->disk, .table = &s->table, .known = s->is_forced ? NULL : &s->known};
     if (dc_unchanged_files_find(&s->files, c->base.n, watch, err) != 0)
         return -1;
     if (!s->files.has_fingerprints)
@@ -169,23 +190,21 @@ int dc_skipping_plan(struct dc_skipping *s, struct dc_changed_blocks *changes,
     /* A full backup, or a disk about whose changes nothing is known, needs no reason. */
     if (changes->base.n == 0 || (!e->disk.tree && s->spec->changes.base_snapshot == 0)) {
         s->summary.full_read_reason[0] = '\0';
-        return 0;
-    }
-    if (may_skip(s))
-        read_everything(s, e->disk.tree ? judge_tree(s, &e->cuts) : judge_disk(s, &e->disk));
-    if (may_skip(s) && find_known_blocks(s, changes, watch, err) != 0 &&
-        absorb_error(s, err) != 0)
-        return -1;
-    if (!may_skip(s)) {
         dc_skipping_done(s);
         return 0;
     }
+    if (s->is_comparable)
+        read_everything(s, e->disk.tree ? judge_tree(s, &e->cuts) : judge_disk(s, &e->disk));
+    if (s->is_comparable && find_known_blocks(s, changes, watch, err) != 0 &&
+        absorb_error(s, err) != 0)
+        return -1;
+    if (s->is_comparable && e->disk.tree)
+        table->unchanged = &s->files;
+    if (!may_skip(s))
+        return 0;
     dc_known_blocks_finish(&s->known);
     dc_changed_blocks_skip_known(changes, &s->known);
-    if (!e->disk.tree)
-        return 0;
-    table->unchanged = &s->files;
-    if (e->disk.tree->tar)
+    if (e->disk.tree && e->disk.tree->tar)
         dc_tar_file_limit_read_ahead(e->disk.tree->tar, find_needed_offset, &s->files);
     return 0;
 }
@@ -194,27 +213,23 @@ int dc_skipping_plan(struct dc_skipping *s, struct dc_changed_blocks *changes,
 
 bool dc_skipping_has_failed(struct dc_skipping *s, const struct dc_export_disk *disk)
 {
-    const enum dc_tar_difference difference = disk->tree && disk->tree->tar
-                                                  ? dc_tar_file_get_difference(disk->tree->tar)
-                                                  : DC_TAR_AS_LISTED;
-
-    if (!s->known.found_hidden_change && difference != DC_TAR_WRONG_HINT)
+    if (!s->known.has_mismatch &&
+        !(disk->tree && disk->tree->tar && dc_tar_file_has_wrong_hint(disk->tree->tar)))
         return false;
-    s->summary =
-        (struct dc_read_summary){.found_hidden_change = difference == DC_TAR_AS_LISTED};
-    read_everything(s, difference == DC_TAR_WRONG_HINT
-                           ? "a file's attributes or holes differ from the base backup's record"
-                       : difference == DC_TAR_CHANGED_SINCE_SCAN
-                           ? "a directory changed while the volume was read"
-                           : "data that seemed unchanged differed from the base backup");
+    s->summary = (struct dc_read_summary){.found_hidden_change = !disk->tree};
+    set_reason(s, "data that seemed unchanged differed from the base backup");
     return true;
 }
 
-void dc_skipping_summarise(struct dc_skipping *s, const struct dc_table_recorder *table)
+void dc_skipping_finish(struct dc_skipping *s, struct dc_table_recorder *table)
 {
+    /* A snapshot is at least as new as the last change in it. */
+    if (s->spec->may_be_snapshot)
+        table->capture.time = DC_MIN(table->capture.time, table->newest_ctime_s);
     s->summary.files_skipped = s->files.counts.skipped;
     s->summary.files_read = table->regular_files - s->files.counts.skipped;
     s->summary.files_changed = s->files.counts.changed;
     s->summary.files_recent = s->files.counts.recent;
     s->summary.bytes_skipped = s->known.skipped_bytes;
+    s->summary.found_hidden_change |= s->files.found_hidden_change;
 }

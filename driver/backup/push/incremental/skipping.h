@@ -3,10 +3,11 @@
  * push/incremental/skipping.h - the steps with which an incremental push avoids reading what
  * has not changed.
  *
- *   load the base's table -> [scan with its hints] -> plan -> [upload] -> summarise
+ *   load the base's table -> [scan with its hints] -> plan -> [upload] -> finish
  *
  * Whatever goes wrong before the upload only makes the push read everything. If data turns out
- * to differ during the upload, the push fails, and has to start again without skipping.
+ * to differ during the upload, the push fails, and has to start again without skipping. That
+ * attempt finds out whether a file has changed without a trace, or only a directory meanwhile.
  */
 #pragma once
 #include "push/incremental/changed_blocks.h"
@@ -17,7 +18,8 @@ struct dc_skipping {
     const struct dc_push_spec *spec;
     struct dc_capture capture;
     struct dc_base_table table;
-    bool has_table;
+    bool is_comparable; /* The table is loaded, and nothing speaks against trusting it. */
+    bool is_forced;     /* Everything is read even so. */
     struct dc_member_hints hints;
     struct dc_known_blocks known;
     struct dc_unchanged_files files;
@@ -45,5 +47,5 @@ int dc_skipping_plan(struct dc_skipping *s, struct dc_changed_blocks *changes,
 
 /* After a failure, returns whether skipping was its cause, and updates the summary. */
 bool dc_skipping_has_failed(struct dc_skipping *s, const struct dc_export_disk *disk);
-/* Completes the summary of a push that has succeeded. */
-void dc_skipping_summarise(struct dc_skipping *s, const struct dc_table_recorder *table);
+/* Completes the summary and the table's capture, once all files are recorded. */
+void dc_skipping_finish(struct dc_skipping *s, struct dc_table_recorder *table);

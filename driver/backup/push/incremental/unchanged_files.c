@@ -31,8 +31,8 @@ static void match_block(struct comparison *c, uint64_t base_start)
 
     while (c->base_block < c->base_blocks && c->base_at < base_start)
         c->base_at += c->base_lengths[c->base_block++];
-    if (c->block == 0 || c->base_block == c->base_blocks || c->base_at != base_start ||
-        c->base_lengths[c->base_block] != bytes)
+    if (!c->files->known || c->block == 0 || c->base_block == c->base_blocks ||
+        c->base_at != base_start || c->base_lengths[c->base_block] != bytes)
         return;
     dc_bit_set_add(&c->files->known_blocks, c->block, c->block + 1);
     dc_known_blocks_add(c->files->known,
@@ -185,8 +185,10 @@ int dc_unchanged_files_compare(struct dc_unchanged_files *u, uint64_t member,
     if (peek_entry(u, member, &e, err) != 0)
         return -1;
     u->next_entry += e != NULL;
-    return e && e->content != now->content ? dc_known_blocks_fail_hidden_change(u->known, err)
-                                           : 0;
+    if (!e || e->content == now->content)
+        return 0;
+    u->found_hidden_change = true;
+    return u->known ? dc_known_blocks_fail_mismatch(u->known, err) : 0;
 }
 
 uint64_t dc_unchanged_files_find_needed(const struct dc_unchanged_files *u, uint64_t from)

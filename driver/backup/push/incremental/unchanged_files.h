@@ -24,8 +24,9 @@ struct dc_file_counts {
 struct dc_unchanged_files {
     const struct dc_exported_disk *disk;
     struct dc_base_table *table;
-    struct dc_known_blocks *known;
+    struct dc_known_blocks *known; /* NULL to skip nothing, and only compare the contents. */
     struct dc_file_counts counts;
+    bool found_hidden_change;
     bool has_fingerprints; /* At least one member has one. */
 
     /* --- Private --- */
@@ -49,7 +50,7 @@ void dc_unchanged_files_done(struct dc_unchanged_files *u);
  */
 int dc_unchanged_files_take_entry(struct dc_unchanged_files *u, uint64_t member, uint64_t start,
                                   const struct dc_table_entry **ret, struct dc_err *err);
-/* Fails with a hidden change if a member that seemed unchanged has other contents. */
+/* If a member that seemed unchanged has other contents, records that, and fails with `known`. */
 int dc_unchanged_files_compare(struct dc_unchanged_files *u, uint64_t member,
                                const struct dc_table_entry *now, struct dc_err *err);
 /* Returns the first offset from `from` on that is read, or the archive's size. Thread-safe. */

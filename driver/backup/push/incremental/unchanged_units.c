@@ -18,7 +18,8 @@ static int is_zeros(const struct dc_unchanged_units *u, const struct dc_known_bl
     struct dc_chain_block zeros = {0};
 
     *ret = false;
-    if (u->base->blocks[b->base].len != (b->end - b->first) * u->zeros->len)
+    /* Another version of the library may have compressed the zeros less well. */
+    if (u->base->blocks[b->base].len > 4 * (b->end - b->first) * u->zeros->len)
         return 0;
     for (uint64_t piece = b->first; piece < b->end; piece++)
         if (dc_block_checksum_add(&checksum, u->zeros, false, piece + 1 == b->end, &zeros,
