@@ -165,7 +165,9 @@ static int call_reader(size_t which, const ProtobufCMessage *req, response *ret,
     return 0;
 }
 
-/* A tar file that never ends: the same header and the data of one file of 7 GiB, over and over. */
+/*
+ * A tar file that never ends: the same header and the data of one file of 7 GiB, over and over.
+ */
 static void send_endless_file(const request *req, response *r)
 {
     static _Atomic uint64_t next;
@@ -192,7 +194,9 @@ static void send_endless_file(const request *req, response *r)
     (void)snprintf(h + 148, 8, "%06o", sum & 0777777);
 }
 
-/* "file" sends that tar file, which has at most one response, in place of the volume's files. */
+/*
+ * "file" sends that tar file, which has at most one response, in place of the volume's files.
+ */
 static void send_file(response *r)
 {
     FILE *f = fopen("file", "re");

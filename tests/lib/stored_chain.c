@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* tests/lib/stored_chain.c - pushes backups to a directory, and reads them without the engine. */
+/*
+ * tests/lib/stored_chain.c - pushes backups to a directory, and reads them without the engine.
+ */
 #include "lib/stored_chain.h"
 
 #include <stdlib.h>

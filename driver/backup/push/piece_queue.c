@@ -15,7 +15,9 @@
 #include "base/system/work_pool.h"
 #include "decant/cleanup.h"
 
-/* Small pieces share a slot. They are read into its first half, and compressed into the rest. */
+/*
+ * Small pieces share a slot. They are read into its first half, and compressed into the rest.
+ */
 #define SHARED_PIECES 64u
 #define SHARED_BYTES  (DC_PACKING_PIECE / 2 - SHARED_PIECES * 128)
 /* If fewer bytes than this follow each other, reading further ahead would be wasted. */

@@ -9,7 +9,6 @@
 #include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #define XXH_INLINE_ALL
@@ -66,8 +65,7 @@ static ssize_t read_attribute(const struct dc_file_record *r, int dir, const cha
     char path[PATH_MAX + 2];
 
     if (r->fd >= 0)
-        return attribute[0] ? fgetxattr(r->fd, attribute, ret, XATTR_SIZE_MAX)
-                            : flistxattr(r->fd, ret, XATTR_LIST_MAX);
+        return attribute_read(r->fd, NULL, attribute, ret);
     if (!dc_broker())
         return attribute_read(dir, name, attribute, ret);
     (void)snprintf(path, sizeof path, "./%s", r->entry.path);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_proxy.c - what happens to a proxy PVC that is served, edited, copied or deleted. */
+/*
+ * unit/plan/test_plan_proxy.c - what happens to a proxy PVC that is served, edited, copied or
+ * deleted.
+ */
 #include "lib/test.h"
 #include "plan/supply_proxy.h"
 #include "plan_fixture.h"

@@ -88,6 +88,6 @@ TEST(the_turn_advances_with_each_backup_or_else_each_day)
 TEST(only_an_empty_id_is_unknown)
 {
     assert_int_equal(dc_capture_hash_id(""), 0);
-    assert_int_not_equal(dc_capture_hash_id("a"), 0);
+    assert_int_equal(dc_capture_hash_id("abc"), UINT64_C(0xba7816bf8f01cfea)); /* FIPS 180-2 */
     assert_int_not_equal(dc_capture_hash_id("pv-1"), dc_capture_hash_id("pv-2"));
 }

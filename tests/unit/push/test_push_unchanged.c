@@ -48,7 +48,9 @@ int __wrap_pack_open(int dir, const char *name, struct stat *st, int *ret, struc
     return __real_pack_open(dir, name, st, ret, err);
 }
 
-/* Waits until a change gets another ctime than all earlier ones, however coarse the clock is. */
+/*
+ * Waits until a change gets another ctime than all earlier ones, however coarse the clock is.
+ */
 static void await_next_tick(void)
 {
     struct stat first, now;

@@ -31,7 +31,9 @@ void dc_base_table_done(struct dc_base_table *t); /* Accepts a zeroed struct. */
 int dc_base_table_load_blocks(struct dc_base_table *t, size_t n, uint64_t **ret,
                               struct dc_err *err);
 
-/* An entry, which is valid until the next call, with its number and its offset in the archive. */
+/*
+ * An entry, which is valid until the next call, with its number and its offset in the archive.
+ */
 struct dc_base_entry {
     const struct dc_table_entry *entry; /* NULL if there is none. */
     uint64_t number, offset;

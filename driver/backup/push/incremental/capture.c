@@ -2,10 +2,8 @@
 /* push/incremental/capture.c - compares the origin of a backup with that of its base. */
 #include "push/incremental/capture.h"
 
+#include <stdlib.h>
 #include <string.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "export/compression.h"
 
@@ -13,7 +11,12 @@
 
 uint64_t dc_capture_hash_id(const char *text)
 {
-    return text[0] ? XXH3_64bits(text, strlen(text)) | 1 : 0;
+    char hex[DC_SHA256_HEX] = "";
+
+    if (text[0])
+        (void)dc_sha256_hex(text, strlen(text), hex, &(struct dc_err){0});
+    hex[2 * sizeof(uint64_t)] = '\0';
+    return strtoull(hex, NULL, 16);
 }
 
 static const char *judge_source(const struct dc_capture *now, const struct dc_capture *base)

@@ -25,7 +25,7 @@ struct dc_changed_units {
     size_t len;
 };
 
-/* Returns an ID of struct dc_capture, which is 0 only for an empty text. */
+/* Returns an ID of struct dc_capture, which is 0 for an empty text. */
 uint64_t dc_capture_hash_id(const char *text);
 
 /* These return why the push has to read everything, or NULL if nothing speaks against it. */

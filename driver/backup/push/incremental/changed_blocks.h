@@ -6,8 +6,9 @@
  * A block is unchanged if the base index has its checksum at any position. The index is rebuilt
  * along the way, and finally describes this disk.
  *
- * Known blocks (see known_blocks.h) are not read at all. Only changed blocks are compressed. One that consists of several pieces is read a second time
- * for that, so that no block has to be held in memory.
+ * Known blocks (see known_blocks.h) are not read at all. Only changed blocks are compressed.
+ * One that consists of several pieces is read a second time for that, so that no block has to
+ * be held in memory.
  */
 #pragma once
 #include "chain/block_set.h"

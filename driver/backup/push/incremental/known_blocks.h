@@ -23,7 +23,10 @@ struct dc_known_blocks {
     size_t n;
     struct dc_bit_set
         needed; /* All pieces but those of the known blocks that are not reread. */
-    /* Unchanged pieces of a device's merged zeros. Those whose turn it is are in the second set. */
+    /*
+     * Unchanged pieces of a device's merged zeros. Those whose turn it is are in the second
+     * set.
+     */
     struct dc_bit_set zeros, reread_zeros;
     uint64_t skipped_bytes;
     bool has_mismatch;

@@ -136,7 +136,10 @@ static int peek_entry(struct dc_unchanged_files *u, uint64_t member,
     return dc_base_table_get_entry(u->table, u->next_entry, ret, err);
 }
 
-/* Returns the block that contains `off`, which is usually block `from`, and never an earlier one. */
+/*
+ * Returns the block that contains `off`, which is usually block `from`, and never an earlier
+ * one.
+ */
 static size_t find_block(const struct dc_tree_cuts *cuts, size_t from, uint64_t off)
 {
     for (size_t end = cuts->blocks; end - from > 1 && cuts->starts[from + 1] <= off;) {

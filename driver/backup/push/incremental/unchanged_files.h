@@ -50,11 +50,15 @@ void dc_unchanged_files_done(struct dc_unchanged_files *u);
  */
 int dc_unchanged_files_take_entry(struct dc_unchanged_files *u, uint64_t member, uint64_t start,
                                   const struct dc_table_entry **ret, struct dc_err *err);
-/* If a member that seemed unchanged has other contents, records that, and fails with `known`. */
+/*
+ * If a member that seemed unchanged has other contents, records that, and fails with `known`.
+ */
 int dc_unchanged_files_compare(struct dc_unchanged_files *u, uint64_t member,
                                const struct dc_table_entry *now, struct dc_err *err);
 /* Returns the first offset from `from` on that is read, or the archive's size. Thread-safe. */
 uint64_t dc_unchanged_files_find_needed(const struct dc_unchanged_files *u, uint64_t from);
-/* Returns the first offset from `from` on at which a known block starts, but at most `limit`. */
+/*
+ * Returns the first offset from `from` on at which a known block starts, but at most `limit`.
+ */
 uint64_t dc_unchanged_files_find_known(const struct dc_unchanged_files *u, uint64_t from,
                                        uint64_t limit);
