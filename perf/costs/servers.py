@@ -84,4 +84,5 @@ class Cluster:
                      "resources": {"requests": {"storage": f"{size // MIB}Mi"}}}}))
         run("kubectl", "wait", f"pvc/{name}", "--for=jsonpath={.status.phase}=Bound", "--timeout=300s")
         yield self.find_image(name)
+        run("kubectl", "annotate", f"pvc/{name}", "protection.decant.dev/moved-")  # A moved PVC is protected.
         run("kubectl", "delete", f"volumeexport/{name}", f"workloadsnapshot/{name}", f"pvc/{name}", "--ignore-not-found")

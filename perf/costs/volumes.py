@@ -6,12 +6,13 @@ import os
 import random
 import re
 import stat
+import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from measuring import MIB, require, run, scratch_directory
+from measuring import MIB, require, run, scratch_directory, wait_until
 
 # A few large files would otherwise make up most of the data.
 FILE_BYTES_MAX = MIB
@@ -41,7 +42,9 @@ def mount(image: Path, directory: Path, options: str = "ro") -> Iterator[Path]:
         try:
             yield device
         finally:
-            run("umount", directory)
+            # It can stay busy for a moment after its last user has ended.
+            wait_until(lambda: subprocess.run(["umount", directory], capture_output=True, check=False).returncode == 0,
+                       f"{directory} to be unmounted")
 
 
 def format_image(image: Path, size: int) -> None:
