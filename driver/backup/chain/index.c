@@ -293,13 +293,17 @@ static int parse_text(void *arg, const void *text, size_t len, struct dc_err *er
 {
     struct dc_chain_parser *p = arg;
 
-    for (const char *at = text, *end = at + len; at < end; at++) {
-        if (p->ended || *at == '\0' || p->len == sizeof p->line - 1)
+    for (const char *at = text, *end = at + len; at < end;) {
+        const char *newline = memchr(at, '\n', (size_t)(end - at));
+        const size_t n = (size_t)((newline ? newline : end) - at);
+
+        if (p->ended || n >= sizeof p->line - 1 - p->len || memchr(at, '\0', n))
             return fail_bad_line(p, err);
-        if (*at != '\n') {
-            p->line[p->len++] = *at;
-            continue;
-        }
+        memcpy(p->line + p->len, at, n);
+        p->len += n;
+        if (!newline)
+            break;
+        at = newline + 1;
         p->line[p->len] = '\0';
         if (parse_line(p, err) != 0)
             return -1;

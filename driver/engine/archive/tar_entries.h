@@ -52,5 +52,5 @@ int dc_tar_entries_save(struct dc_tar_entries *t, int fd, struct dc_err *err);
 typedef void dc_tar_observer_fn(void *arg, const void *data, size_t len, uint64_t off);
 void dc_tar_entries_observe(struct dc_tar_entries *t, dc_tar_observer_fn *observer, void *arg);
 
-/* Returns a header's st_mode. libarchive's mode has an ACL's group entry in place of its mask. */
+/* Returns st_mode. libarchive puts an ACL's group entry in place of its mask. */
 uint32_t dc_tar_get_mode(struct archive_entry *e);
