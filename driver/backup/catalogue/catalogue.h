@@ -128,9 +128,9 @@ struct dc_catalogue {
 /* --- catalogue.c. Adding or sorting invalidates pointers to backups. --- */
 
 /*
- * Lists the backups in the subdirectories of `top`. A `scope` other than NULL limits that to the
- * paths that start with it, such as "NAME/". Other backups may depend on those in a scope, so
- * deleting requires all. Call dc_catalogue_done() even after a failure.
+ * Lists the backups in the subdirectories of `top`. A `scope` other than NULL limits that to
+ * the paths that start with it, such as "NAME/". Other backups may depend on those in a scope,
+ * so deleting requires all. Call dc_catalogue_done() even after a failure.
  */
 int dc_catalogue_list(const struct dc_store_prefix *top, const char *scope,
                       struct dc_catalogue *ret, struct dc_err *err);

@@ -39,9 +39,10 @@ struct dc_directory *dc_listing_find(const struct dc_listing *l, const char *nam
 
 struct dc_directory *dc_listing_add(struct dc_listing *l, const char *name, size_t len)
 {
-    struct dc_directory *found = dc_listing_find(l, name, len), **all;
+    struct dc_directory *found = dc_listing_find(l, name, len);
+    struct dc_directory **all = found ? NULL : grow_array(l->directories, l->n);
 
-    if (found || !(all = grow_array(l->directories, l->n)))
+    if (!all)
         return found;
     l->directories = all;
     if (!l->positions)

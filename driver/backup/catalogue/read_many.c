@@ -119,8 +119,8 @@ struct latest_search {
 };
 
 /*
- * Backups are ordered by the time in their markers, and none is stored before it begins. Copying
- * a bucket only makes the objects look newer, which means that more backups are read.
+ * Backups are ordered by the time in their markers, and none is stored before it begins.
+ * Copying a bucket only makes the objects look newer, so that more backups are read.
  */
 static bool may_be_latest(const void *arg, const struct dc_backup *b)
 {
