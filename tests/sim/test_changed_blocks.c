@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/test_changed_blocks.c - a schedule that keeps one snapshot of a Block volume, whose driver
- * tracks changed blocks. Agents get changes only against their base, and no snapshot leaks.
+ * sim/test_changed_blocks.c - a schedule that keeps one snapshot of a Block volume, whose
+ * driver tracks changed blocks. Agents get changes only against their base, and nothing leaks.
  */
 #include <stdlib.h>
 

@@ -259,8 +259,8 @@ static bool has_other_phase(const json_t *old, const json_t *now)
 }
 
 /*
- * A stored backup can release the last copy of a PVC, and a write error delays a stop. The other
- * fields decide whether a snapshot is kept for changed block tracking.
+ * A stored backup can release the last copy of a PVC, and a write error delays a stop. The
+ * other fields decide whether a snapshot is kept for changed block tracking.
  */
 static bool export_change_is_relevant(const json_t *old, const json_t *now)
 {

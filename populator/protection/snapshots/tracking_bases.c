@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/tracking_bases.c - finds the export that needs a snapshot, and releases it after. */
+/* snapshots/tracking_bases.c - finds the export that needs a snapshot, or else deletes it. */
 #include "snapshots/tracking_bases.h"
 
 #include <string.h>
@@ -111,8 +111,7 @@ static bool has_ttl_passed(const struct dc_view *v, const json_t *snapshot)
 static bool is_left_behind(struct dc_view *v, const json_t *snapshot)
 {
     return dc_json_str(snapshot, "status.keptForExport") &&
-           dc_json_label(snapshot, DC_LABEL_SCHEDULE) && !dc_json_is_deleting(snapshot) &&
-           !find_schedule(v, snapshot);
+           dc_json_label(snapshot, DC_LABEL_SCHEDULE) && !find_schedule(v, snapshot);
 }
 
 void dc_ws_expire_snapshot(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)

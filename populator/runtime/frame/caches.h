@@ -41,7 +41,7 @@ void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text);
 
 /* --- For the runtime, and tests --- */
 
-/* A set of kinds is one word. Later kinds are in no set, so reading them from a view asserts. */
+/* A set of kinds is one word. Later kinds are in no set, so a view cannot read them. */
 #define DC_KIND_BIT(kind) ((uint64_t)((kind) <= DC_KUBE_CDI) << (kind) % 64)
 _Static_assert(DC_KUBE_CDI < 64, "too many kinds can be cached");
 

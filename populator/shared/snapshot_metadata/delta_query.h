@@ -16,8 +16,8 @@ struct dc_delta_request {
     const char *ns, *target_name; /* The later VolumeSnapshot. */
     const char *base_handle;      /* The CSI handle of an earlier snapshot of that volume. */
     /*
-     * The size of both snapshots, or 0 if it is unknown. A driver may send no message if nothing
-     * has changed, which without a size is an error.
+     * The size of both snapshots, or 0 if it is unknown. A driver may send no message if
+     * nothing has changed, which without a size is an error.
      */
     int64_t capacity_bytes;
     uint32_t timeout_ms; /* For the stream. Each request to the API server has its own. */

@@ -5,6 +5,7 @@
 
 #include "base/num.h"
 #include "cli/commands.h"
+#include "cli/protect/schedules/backup_reads.h"
 #include "lib/test.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
@@ -202,4 +203,19 @@ TEST(changing_one_hold_keeps_the_others)
     assert_true(json_equal(again, dc_json_at(export, "spec.holds")));
     assert_int_equal(json_array_size(released), 1);
     assert_string_equal(json_string_value(json_array_get(released, 0)), "b");
+}
+
+TEST(a_stored_backup_reports_what_it_has_read)
+{
+    dc_autojson json_t *exports =
+        json_pack("[{s{s{ss si si ss ss}}}]", "status", "lastReads", "backup", "b", "readBytes",
+                  1 << 20, "skippedBytes", 3 << 20, "fullReadReason", "PVC a: no list",
+                  "trackingError", "PVC a: down");
+    dc_autobuf struct dc_buf text = DC_BUF(1024);
+
+    cli_describe_backup_reads(exports, "earlier", &text);
+    assert_int_equal(text.len, 0);
+    cli_describe_backup_reads(exports, "b", &text);
+    assert_string_equal(
+        text.data, ". It has read 1.00 MiB of 4.00 MiB. It had to read all of PVC a: down");
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_snapshots_tracking_bases.c - when an expired snapshot is kept for changed block tracking. */
+/* test_snapshots_tracking_bases.c - when an expired snapshot is kept as a backup's base. */
 #include "schedule_scene.h"
 
 #include "lib/test.h"
 #include "runtime/storage/traits.h"
+#include "schedules/change_tracking.h"
 #include "snapshots/tracking_bases.h"
 
 #define TRAIT "@" DC_ANNOTATION_CHANGED_BLOCK_TRACKING "="
@@ -31,6 +32,7 @@ static void apply_retention(struct scene *s)
     const struct dc_retention rules = {.last = 1};
     const struct dc_ws_member *spared;
 
+    taken[n].kept_for_export = "beyond";
     dc_ws_keep_tracking_bases(s->view, taken, n, &rules);
     const struct dc_ws_member *victim =
         dc_ws_find_snapshot_to_delete(taken, n, &rules, &spared);
@@ -81,18 +83,18 @@ SCENE_TEST(the_snapshot_of_the_last_backup_is_kept, BASE, apply_retention);
 
 static void expire_first_snapshot(struct scene *s)
 {
-    s->view->wall_ms = 100000;
+    s->view->wall_ms = 10000000;
     dc_ws_expire_snapshot(s->view, scene_get(s, "s1"), &s->out);
     scene_add_outcome(s);
 }
 
 static const struct scene_case a_base_outlives_its_ttl_but_not_its_schedule[] = {
     {"no TTL", "", "finished"},
-    {"it has time left", "s1.spec.ttlSeconds=91", "wake=1000"},
-    {"it has passed", "s1.spec.ttlSeconds=90", "KeptForExport"},
+    {"it has time left", "s1.spec.ttlSeconds=9991", "wake=1000"},
+    {"it has passed", "s1.spec.ttlSeconds=9990", "KeptForExport"},
     {"it has passed long ago", "s1.spec.ttlSeconds=1", "KeptForExport"},
-    {"and no export needs it", "s1.spec.ttlSeconds=90 e=null", "delete:s1"},
-    {"and the schedule is gone", "s1.spec.ttlSeconds=90 db=null", "delete:s1"},
+    {"and no export needs it", "s1.spec.ttlSeconds=9990 e=null", "delete:s1"},
+    {"and the schedule is gone", "s1.spec.ttlSeconds=9990 db=null", "delete:s1"},
     {"the schedule will release it", KEPT "e=null", "finished"},
     {"the schedule is gone", KEPT "db=null", "delete:s1"},
     {"the schedule was recreated", KEPT "db.metadata.uid=new", "delete:s1"},
@@ -104,3 +106,11 @@ static const struct scene_case a_base_outlives_its_ttl_but_not_its_schedule[] = 
 };
 SCENE_TEST(a_base_outlives_its_ttl_but_not_its_schedule,
            BASE "s1.metadata.creationTimestamp=1970-01-01T00:00:10Z ", expire_first_snapshot);
+
+TEST(a_source_id_needs_both_objects)
+{
+    dc_autojson json_t *object = json_pack("{s{ss}}", "metadata", "uid", "u");
+
+    assert_null(dc_make_source_id(object, NULL));
+    assert_null(dc_make_source_id(NULL, object));
+}

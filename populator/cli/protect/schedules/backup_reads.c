@@ -12,6 +12,7 @@ void cli_describe_backup_reads(const json_t *exports, const char *name, struct d
         dc_json_find(dc_json_at(export, "status.hiddenChanges"), "backup", name);
     const uint64_t read = (uint64_t)dc_json_int(reads, "readBytes");
     const uint64_t skipped = (uint64_t)dc_json_int(reads, "skippedBytes");
+    const long long skipped_files = dc_json_int(reads, "skippedFiles");
     const char *error = dc_json_str(reads, "trackingError");
     const char *reason = error ? error : dc_json_str(reads, "fullReadReason");
     char part[DC_SIZE_TEXT], total[DC_SIZE_TEXT];
@@ -19,11 +20,9 @@ void cli_describe_backup_reads(const json_t *exports, const char *name, struct d
     if (skipped > 0)
         (void)dc_buf_addf(text, ". It has read %s of %s", dc_size_text(read, part),
                           dc_size_text(read + skipped, total));
-    if (dc_json_int(reads, "skippedFiles") > 0)
-        (void)dc_buf_addf(
-            text, ", and skipped %lld of %lld files",
-            (long long)dc_json_int(reads, "skippedFiles"),
-            (long long)(dc_json_int(reads, "skippedFiles") + dc_json_int(reads, "readFiles")));
+    if (skipped_files > 0)
+        (void)dc_buf_addf(text, ", and skipped %lld of %lld files", skipped_files,
+                          skipped_files + dc_json_int(reads, "readFiles"));
     if (hidden)
         (void)dc_buf_addf(text,
                           ". Data in PVC %s that seemed unchanged had changed, so earlier "

@@ -4,5 +4,5 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 
-/* Appends sentences from the first of `exports` whose last backup is `name`, if there is one. */
+/* Appends sentences from the first of `exports` whose last backup is `name`, if any. */
 void cli_describe_backup_reads(const json_t *exports, const char *name, struct dc_buf *text);

@@ -14,8 +14,9 @@
 static void make_id(const char *first, const char *second, char ret[DC_SHA256_HEX])
 {
     dc_autofree char *text = dc_xasprintf("%s\n%s", first, second);
-    struct dc_err ignored = {0}; /* The ID then stays unknown. */
+    struct dc_err ignored = {0};
 
+    /* After an error, the ID stays unknown. */
     (void)dc_sha256_hex(text, strlen(text), ret, &ignored);
 }
 
@@ -25,8 +26,8 @@ static const json_t *find_item(const json_t *snapshot, const char *claim_name)
 }
 
 /*
- * Returns the VolumeSnapshotContent of a ready snapshot, or NULL. A VolumeSnapshot that is newer
- * than `copy` has taken the name of the one from which that PVC was restored.
+ * Returns the VolumeSnapshotContent of a ready snapshot, or NULL. A VolumeSnapshot that is
+ * newer than `copy` has taken the name of the one from which that PVC was restored.
  */
 static const json_t *find_content(struct dc_view *v, const char *ns, const json_t *item,
                                   const json_t *copy)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/transfer/captures.c - runs the queries for changed blocks, and builds the messages. */
+/* exports/transfer/captures.c - queries the changed blocks, and builds the messages. */
 #include "exports/transfer/captures.h"
 
 #include <stdio.h>

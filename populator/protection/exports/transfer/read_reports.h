@@ -9,8 +9,8 @@
 #include "runtime/frame/reconciler.h"
 
 /*
- * Builds `reads` for a stored volume, or returns NULL if the agent has sent no summary. `driver`
- * is that of the volume's snapshot, and `obstacle` is why it was not asked. Both may be "".
+ * Builds `reads` for a stored volume, or returns NULL if the agent has sent no summary.
+ * `driver` is that of its snapshot, and `obstacle` is why that gave no changes. Both may be "".
  */
 json_t *dc_ex_describe_reads(const Decant__V1alpha1__ExportStatus *status, const char *driver,
                              const char *obstacle);
