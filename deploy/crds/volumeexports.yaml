@@ -527,8 +527,9 @@ spec:
                   maxItems: 64
                   description: >-
                     Changes that a backup has found in data that seemed unchanged. Earlier backups of its chain may
-                    lack changes. No backup in the cluster uses the changed block tracking of a listed driver. To clear
-                    the list, set the annotation protection.decant.dev/acknowledge-hidden-change to the last backup in it.
+                    lack changes. No backup in this namespace uses the changed block tracking of a listed driver.
+                    To clear the list, set the annotation protection.decant.dev/acknowledge-hidden-change to the last
+                    backup in it.
                   items:
                     type: object
                     required: [backup, volume]

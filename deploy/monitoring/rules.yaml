@@ -178,6 +178,8 @@ spec:
             description: >-
               A backup has found a change in data that seemed unchanged. That backup is correct. kubectl describe
               volumeexport {{ $labels.name }} -n {{ $labels.namespace }} shows it in status.hiddenChanges.
+              If that lists a CSI driver, other namespaces still use its changed block tracking, until an
+              administrator sets the storage trait changed-block-tracking to "false".
         - alert: DecantBackupAmbiguous
           expr: >-
             max by (namespace, name) (
@@ -498,7 +500,9 @@ spec:
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantbackuphiddenchange
             summary: 'Backups of {{ $value }} VolumeExports may lack changes'
-            description: The VolumeExports have status.hiddenChanges.
+            description: >-
+              The VolumeExports have status.hiddenChanges. If that lists a CSI driver, other namespaces still use
+              its changed block tracking, until you set the storage trait changed-block-tracking to "false".
         - alert: DecantBackupAmbiguous
           expr: >-
             max(decant_controller_affected_objects{problem="backup_ambiguous"}) > 0

@@ -18,9 +18,10 @@
 
 static struct {
     const json_t *schedule, *export;
-    unsigned requests;
+    unsigned requests, queries, uploads;
     uint64_t query_ms;
     bool fails, hides_change;
+    bool forbids_capture; /* The temporary PVC may differ from the snapshot. */
     json_t *snapshot_ids; /* What the agents have recorded, by the name of the backup. */
     const char *backup;   /* The one that is being taken. */
 } world;
@@ -54,6 +55,7 @@ SIM_WRAP(int, dc_delta_query_start, struct dc_loop *loop, struct dc_kube *kube,
          struct dc_delta_query **ret, struct dc_err *err)
 {
     (void)loop, (void)kube, (void)err;
+    world.queries++;
     *ret = malloc(sizeof **ret);
     assert_non_null(*ret);
     **ret = (struct dc_delta_query){done, arg, sim_content_at(request->base_handle) != NULL,
@@ -75,6 +77,11 @@ static void summarize_reads(const Decant__V1alpha1__ChainExport *chain,
 {
     const Decant__V1alpha1__VolumeCapture *capture = chain->capture;
 
+    world.uploads++;
+    if (world.forbids_capture) {
+        sim_require(!capture, "the agent is told that the volume equals the snapshot");
+        return;
+    }
     /* With a stale cache, the controller may not know the snapshot. */
     sim_require_if_calm(capture && capture->snapshot_id[0] && capture->time > 0);
     if (!capture)
@@ -111,12 +118,17 @@ static void request_backup(void)
 }
 
 /* Returns status.lastReads. */
-static const json_t *back_up_now(void)
+static const json_t *await_backup(void)
 {
-    request_backup();
     sim_await(has_backup(world.export, world.backup));
     sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 1);
     return dc_json_at(sim_latest(world.export), "status.lastReads");
+}
+
+static const json_t *back_up_now(void)
+{
+    request_backup();
+    return await_backup();
 }
 
 static void expect_skipped_data(void)
@@ -194,6 +206,55 @@ static void distrusts_a_driver_that_hides_a_change(void)
     expect_skipped_data();
 }
 
+/* Returns the temporary PVC of the second backup, whose upload waits for the driver. */
+static const json_t *await_query(void)
+{
+    const json_t *claim = NULL;
+
+    begin();
+    world.query_ms = 9 * SIM_SECOND;
+    request_backup();
+    sim_await(world.queries == 1);
+    sim_each (other, DC_KUBE_PVC, NS)
+        if (dc_json_label(other, DC_LABEL_TEMPORARY))
+            claim = other;
+    sim_await(dc_json_text_is(sim_latest(claim), "status.phase", "Bound"));
+    return claim;
+}
+
+static void distrusts_a_copy_that_a_pod_has_used(void)
+{
+    const char *claim = dc_name(await_query());
+    const json_t *pod = sim_create(
+        "{kind: Pod, metadata: {namespace: " NS ", name: writer}, spec: {nodeName: node-2, "
+        "terminationGracePeriodSeconds: 0, containers: [{name: c, image: c}], volumes: [{name: "
+        "v, persistentVolumeClaim: {claimName: %s}}]}}",
+        claim);
+
+    world.forbids_capture = true;
+    sim_run_for(SIM_MINUTE);
+    sim_delete(pod);
+    assert_non_null(strstr(dc_json_text_or_empty(await_backup(), "trackingError"), "a pod"));
+}
+
+static void drops_the_answer_if_the_origin_becomes_unknown(void)
+{
+    sim_patch(sim_get(DC_KUBE_CLONE, NS, dc_name(await_query())),
+              "{spec: {source: {name: other}}}");
+    world.forbids_capture = true;
+    assert_int_equal(dc_json_int(await_backup(), "skippedBytes"), 0);
+}
+
+static void does_not_ask_again_for_a_running_upload(void)
+{
+    (void)await_query();
+    sim_await(world.uploads == 2);
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    assert_int_equal(dc_json_int(await_backup(), "skippedBytes"), DC_MIB);
+    assert_int_equal(world.queries, 1);
+}
+
 static const char *get_report(const json_t *snapshot)
 {
     return dc_json_annotation(sim_latest(snapshot), DC_ANNOTATION_CHANGES);
@@ -269,6 +330,9 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(keeps_the_base_until_the_next_backup, .max_runs = 24),
     SCENARIO(reads_everything_without_an_answer, .max_runs = 6),
     SCENARIO(distrusts_a_driver_that_hides_a_change, .calm_only = true),
+    SCENARIO(distrusts_a_copy_that_a_pod_has_used, .calm_only = true),
+    SCENARIO(drops_the_answer_if_the_origin_becomes_unknown, .calm_only = true),
+    SCENARIO(does_not_ask_again_for_a_running_upload, .calm_only = true),
     SCENARIO(answers_the_storage_class_test, .max_runs = 6),
     SCENARIO(releases_it_with_the_schedule, .max_runs = 6),
     SCENARIO(releases_it_with_the_export, .max_runs = 3),

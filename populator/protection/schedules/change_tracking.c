@@ -12,13 +12,14 @@ json_t *dc_make_source_id(const json_t *claim, const json_t *volume)
     return claim_uid && volume_uid ? json_sprintf("%s/%s", claim_uid, volume_uid) : NULL;
 }
 
+/* Trust is per namespace, because a user can cause a hidden change in a temporary PVC. */
 static void add_distrusted_drivers(const json_t *export, struct dc_keys *ret)
 {
     const json_t *change;
     size_t i;
 
     json_array_foreach (dc_json_at(export, "status.hiddenChanges"), i, change)
-        dc_keys_add(ret, NULL, dc_json_str(change, "driver"));
+        dc_keys_add(ret, dc_namespace(export), dc_json_str(change, "driver"));
 }
 
 enum dc_tracking dc_judge_tracking(struct dc_view *v, const char *ns, const json_t *item)
@@ -38,7 +39,7 @@ enum dc_tracking dc_judge_tracking(struct dc_view *v, const char *ns, const json
         dc_lookup_volume_traits(v, volume, dc_class_of(v, volume)).changed_block_tracking !=
             DC_TRAIT_YES)
         return DC_TRACKING_NONE;
-    return dc_view_count(v, &by_driver, NULL, dc_json_str(volume, "spec.csi.driver")) != 0
+    return dc_view_count(v, &by_driver, ns, dc_json_str(volume, "spec.csi.driver")) != 0
                ? DC_TRACKING_DISTRUSTED
                : DC_TRACKING_USABLE;
 }

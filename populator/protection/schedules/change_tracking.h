@@ -19,7 +19,8 @@ json_t *dc_make_source_id(const json_t *claim, const json_t *volume);
 enum dc_tracking {
     /* The volume is no Block volume with the trait, or the PVC does not have it any more. */
     DC_TRACKING_NONE,
-    DC_TRACKING_DISTRUSTED, /* Some VolumeExport lists the driver in status.hiddenChanges. */
+    /* A VolumeExport in the namespace lists the driver in status.hiddenChanges. */
+    DC_TRACKING_DISTRUSTED,
     DC_TRACKING_USABLE,
 };
 

@@ -34,13 +34,18 @@
 // clang-format on
 #define ITEM(n) "s" #n ".status.volumes.0."
 #define COPY    "copy.kind=PersistentVolumeClaim copy.metadata.creationTimestamp="
-#define KNOWN   "source time=20 snapshot"
-#define ASKS    KNOWN " ask:d,h1,v2,4096"
+#define CLONE                                                                \
+    "clone.kind=Clone clone.metadata.name=copy clone.metadata.generation=1 " \
+    "clone.metadata.creationTimestamp=" AT(                                  \
+        30) "clone.spec.source={'kind':'VolumeSnapshot','name':'v2'} "
+#define COPIED COPY AT(30) CLONE
+#define KNOWN  "source time=20 snapshot"
+#define ASKS   KNOWN " ask:d,h1,v2,4096"
 
 static struct dc_ex_capture_facts observe(struct scene *s, const char *snapshot)
 {
     return dc_ex_observe_capture(s->view, scene_get(s, "e"), scene_get(s, snapshot), "data",
-                                 scene_get(s, "copy"));
+                                 strcmp(snapshot, "s2") == 0 ? scene_get(s, "copy") : NULL);
 }
 
 static void describe_capture(struct scene *s)
@@ -81,8 +86,20 @@ static const struct scene_case the_driver_is_asked_only_about_the_base_of_the_sa
     {"a smaller base", "c1.status.restoreSize=512", KNOWN " resized"},
     {"the driver has hidden a change", "e.status.hiddenChanges=[{'driver':'d'}]",
      KNOWN " hiddenChanges"},
-    {"the temporary PVC exists", COPY AT(30), ASKS},
-    {"the VolumeSnapshot was replaced since", COPY AT(29), ""},
+    {"it did so in another namespace",
+     "o.kind=VolumeExport o.metadata.namespace=other o.status.hiddenChanges=[{'driver':'d'}]",
+     ASKS},
+    {"a pre-provisioned base", "c1.spec.source={'snapshotHandle':'h1'}", KNOWN " another"},
+    {"a pre-provisioned snapshot", "c2.spec.source={'snapshotHandle':'h2'}", ""},
+    {"the temporary PVC exists", COPIED, ASKS},
+    {"the VolumeSnapshot was replaced since", COPIED "v2.metadata.creationTimestamp=" AT(31),
+     ""},
+    {"the Clone is gone", COPY AT(30), ""},
+    {"it was replaced", COPIED "clone.metadata.creationTimestamp=" AT(31), ""},
+    {"it was edited", COPIED "clone.metadata.generation=2", ""},
+    {"it is of another snapshot", COPIED "clone.spec.source.name=v1", ""},
+    {"it is of a PVC", COPIED "clone.spec.source.kind=PersistentVolumeClaim", ""},
+    {"it is of another namespace", COPIED "clone.spec.source.namespace=other", ""},
     {"the VolumeSnapshot is gone", "v2=null", ""},
     {"the WorkloadSnapshot is gone", "s2=null", ""},
     {"it is of an earlier release", ITEM(2) "sourceID=null", ""},

@@ -22,7 +22,7 @@
     "e.status.snapshots=[{'name':'s0'},{'name':'s1'}] "
 // clang-format on
 #define HEALTH "db.status.conditions=[{'type':'Scheduled'}] db.status.conditions.0.reason="
-#define OTHER  "o.kind=VolumeExport o.metadata.namespace=other o.status.hiddenChanges="
+#define OTHER  "o.kind=VolumeExport o.status.hiddenChanges="
 #define KEPT   "s1.status.keptForExport=e "
 
 static void apply_retention(struct scene *s)
@@ -77,6 +77,8 @@ static const struct scene_case the_snapshot_of_the_last_backup_is_kept[] = {
     {"the CSIDriver has the trait", "class=null d.kind=CSIDriver d" TRAIT "'true'",
      "delete:s2 s1=e"},
     {"the driver has hidden a change", OTHER "[{'driver':'d'}]", "delete:s1"},
+    {"it did so in another namespace", OTHER "[{'driver':'d'}] o.metadata.namespace=other",
+     "delete:s2 s1=e"},
     {"another driver has", OTHER "[{'driver':'x'},{'volume':'files'}]", "delete:s2 s1=e"},
 };
 SCENE_TEST(the_snapshot_of_the_last_backup_is_kept, BASE, apply_retention);

@@ -136,6 +136,7 @@ static void observe_writes(struct dc_view *v, struct dc_ex_volume *volume)
     volume->is_protected =
         dc_ex_reads_copy(volume) || (o->read_lock.state == DC_READ_LOCK_ATTACHED &&
                                      !dc_work_runtime(c->work)->lacks_read_fence);
+    m->has_had_user = m->has_had_user || m->may_be_written || o->user[0];
     if (o->bound && !o->user[0] && may_have_missed_pod(v, volume))
         m->may_be_written = true;
     if (m->may_be_written || o->is_broken_view) {

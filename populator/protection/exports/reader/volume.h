@@ -68,6 +68,7 @@ struct dc_ex_memory {
 
     char period[24];     /* The last result of dc_get_unwritten_period(). */
     bool may_be_written; /* A pod has used the PVC since the last reconcile. */
+    bool has_had_user;   /* A pod has been seen to use the PVC, in any generation. */
     int64_t used;        /* The last generation during which a pod may have used the PVC. */
     /* The worker's pod, clone or snapshot may predate a write. */
     bool doubts_worker;

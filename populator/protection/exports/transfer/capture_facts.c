@@ -38,20 +38,52 @@ const json_t *dc_ex_find_ready_content(struct dc_view *v, const json_t *snapshot
                : NULL;
 }
 
-/*
- * Returns the VolumeSnapshotContent of a ready snapshot, or NULL. A VolumeSnapshot that is
- * newer than `copy` has taken the name of the one from which that PVC was restored.
- */
-static const json_t *find_content(struct dc_view *v, const char *ns, const json_t *item,
-                                  const json_t *copy)
+static const json_t *find_snapshot(struct dc_view *v, const char *ns, const json_t *item)
 {
-    const json_t *snapshot =
-        dc_view_get(v, DC_KUBE_SNAPSHOT, ns, dc_json_str(item, "volumeSnapshotName"));
+    return dc_view_get(v, DC_KUBE_SNAPSHOT, ns, dc_json_str(item, "volumeSnapshotName"));
+}
 
-    if (copy && dc_time_s(snapshot, "metadata.creationTimestamp") >
-                    dc_time_s(copy, "metadata.creationTimestamp"))
-        return NULL;
-    return dc_ex_find_ready_content(v, snapshot);
+static bool is_newer(const json_t *object, const json_t *other)
+{
+    return dc_time_s(object, "metadata.creationTimestamp") >
+           dc_time_s(other, "metadata.creationTimestamp");
+}
+
+/*
+ * A temporary PVC is populated from the Clone with its name, which users can create or edit. An
+ * object that is newer than the PVC has replaced the one from which that was populated.
+ */
+static bool is_restored_from(struct dc_view *v, const json_t *copy, const json_t *snapshot)
+{
+    const char *ns = dc_namespace(copy);
+    const json_t *clone = dc_view_get(v, DC_KUBE_CLONE, ns, dc_name(copy));
+
+    return dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot") &&
+           dc_json_text_is(clone, "spec.source.name", dc_name(snapshot)) &&
+           !dc_json_str(clone, "spec.source.namespace") &&
+           dc_json_int(clone, "metadata.generation") == 1 && !is_newer(clone, copy) &&
+           !is_newer(snapshot, copy);
+}
+
+/* The PVC may have been replaced just before its snapshot, which the volume's handle shows. */
+static const char *get_volume_handle(const json_t *content)
+{
+    return dc_json_text_or_empty(content, "spec.source.volumeHandle");
+}
+
+/*
+ * Returns the VolumeSnapshotContent that `copy` contains or will contain, or NULL. That of a
+ * pre-provisioned snapshot is ignored, because its volume and its time are unknown.
+ */
+static const json_t *find_target(struct dc_view *v, const char *ns, const json_t *item,
+                                 const json_t *copy)
+{
+    const json_t *snapshot = find_snapshot(v, ns, item);
+    const json_t *content = dc_ex_find_ready_content(v, snapshot);
+
+    return get_volume_handle(content)[0] && (!copy || is_restored_from(v, copy, snapshot))
+               ? content
+               : NULL;
 }
 
 static void make_snapshot_id(const json_t *content, char ret[DC_SHA256_HEX])
@@ -68,12 +100,6 @@ static int64_t find_capture_time(const json_t *snapshot, const json_t *item)
     const int64_t cut_s = dc_time_s(item, "creationTime");
 
     return cut_s != 0 ? DC_MIN(start_s, cut_s) : start_s;
-}
-
-/* The PVC may have been replaced just before its snapshot, which the volume's handle shows. */
-static const char *get_volume_handle(const json_t *content)
-{
-    return dc_json_text_or_empty(content, "spec.source.volumeHandle");
 }
 
 static const char *find_base_obstacle(const json_t *base, const json_t *target)
@@ -101,11 +127,11 @@ static void choose_base(struct dc_view *v, const json_t *export, const json_t *i
         return;
     const json_t *base_item = find_item(dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, ns, since),
                                         dc_json_str(item, "claimName"));
-    const json_t *base = find_content(v, ns, base_item, NULL);
+    const json_t *base = dc_ex_find_ready_content(v, find_snapshot(v, ns, base_item));
 
     if (tracking == DC_TRACKING_DISTRUSTED)
         f->obstacle = "the CSI driver has failed to report a change; see status.hiddenChanges "
-                      "of the cluster's VolumeExports";
+                      "of this namespace's VolumeExports";
     else if (base &&
              !json_equal(dc_json_at(base_item, "sourceID"), dc_json_at(item, "sourceID")))
         f->obstacle = "the PVC was restored, moved or recreated after the previous backup";
@@ -124,7 +150,7 @@ struct dc_ex_capture_facts dc_ex_observe_capture(struct dc_view *v, const json_t
                                                  const json_t *copy)
 {
     const json_t *item = find_item(snapshot, claim_name);
-    const json_t *content = find_content(v, dc_namespace(export), item, copy);
+    const json_t *content = find_target(v, dc_namespace(export), item, copy);
     struct dc_ex_capture_facts f = {.driver = dc_json_str(content, "spec.driver")};
 
     /* Files that are read while they are in use have no moment of capture. */

@@ -92,26 +92,51 @@ void dc_ex_captures_done(struct dc_ex_captures *captures)
 
 /* --- Reconciles --- */
 
-static void observe_capture(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
-                            struct dc_ex_capture *c)
+static struct dc_ex_capture_facts observe_facts(const struct dc_ex_export *x,
+                                                const struct dc_ex_volume *volume)
 {
     const struct dc_ex_capture_facts f =
         dc_ex_observe_capture(x->view, x->object, x->snapshot, volume->name, volume->claim);
 
-    /* A new attempt may read a temporary PVC that was restored again. */
+    if (!volume->memory->has_had_user)
+        return f;
+    /* Later backups must not take what the pod has written for the snapshot's data. */
+    return (struct dc_ex_capture_facts){
+        .obstacle = f.base_handle ? "a pod has used the temporary PVC" : f.obstacle};
+}
+
+static bool is_same_origin(const struct dc_ex_origin *a, const struct dc_ex_origin *b)
+{
+    return strcmp(a->source_id, b->source_id) == 0 &&
+           strcmp(a->snapshot_id, b->snapshot_id) == 0 && a->time_s == b->time_s;
+}
+
+static void observe_capture(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
+                            struct dc_ex_capture *c)
+{
+    const struct dc_ex_capture_facts f = observe_facts(x, volume);
+
+    /* A new attempt may read other data, even if the new origin is unknown. */
     if (c->state != DC_EX_CAPTURE_OPEN) {
-        if (!f.origin.snapshot_id[0] ||
-            strcmp(f.origin.snapshot_id, c->origin.snapshot_id) == 0)
+        if (is_same_origin(&f.origin, &c->origin))
             return;
         settle_capture(c, NULL);
         dc_block_map_done(&c->changes);
-        *c = (struct dc_ex_capture){.owner = c->owner};
+        c->wait_until_s = 0;
+        c->state = DC_EX_CAPTURE_OPEN;
     }
     c->origin = f.origin;
-    (void)snprintf(c->driver, sizeof c->driver, "%s", f.driver ? f.driver : "");
+    /* A running upload may still find a hidden change after its snapshot is gone. */
+    if (f.driver)
+        (void)snprintf(c->driver, sizeof c->driver, "%s", f.driver);
     (void)snprintf(c->obstacle, sizeof c->obstacle, "%s", f.obstacle ? f.obstacle : "");
     if (!f.base_handle)
         return;
+    /* After a controller restart, a job may be running. Its polls must not be postponed. */
+    if (volume->observed.node[0]) {
+        settle_capture(c, "the upload began before the CSI driver could be asked");
+        return;
+    }
     memcpy(c->base_snapshot_id, f.base_snapshot_id, sizeof c->base_snapshot_id);
     c->request = dc_xcheck(json_pack("{ss ss ss sI}", "ns", dc_namespace(x->object), "target",
                                      f.target_name, "base", f.base_handle, "size",
@@ -136,6 +161,7 @@ static void postpone_upload(struct dc_ex_volume *volume, struct dc_ex_capture *c
     dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
                       "waiting for the CSI driver to report the changed blocks");
     plan->action = DC_EX_NO_ACTION;
+    plan->unknown = false;
     plan->node = o->node;
     plan->generation = o->generation;
     plan->wake_s = c->wait_until_s;

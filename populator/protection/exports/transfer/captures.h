@@ -56,8 +56,8 @@ struct dc_ex_capture_message {
     Decant__V1alpha1__ChangedBlocks changes;
 };
 /*
- * Builds the message, which stays the same from then on. Returns NULL if nothing is known about
- * the volume's origin.
+ * Builds the message, which from then on changes only with the volume's origin. Returns NULL if
+ * nothing is known about that.
  */
 Decant__V1alpha1__VolumeCapture *dc_ex_seal_capture(struct dc_ex_capture *capture,
                                                     struct dc_ex_capture_message *ret);

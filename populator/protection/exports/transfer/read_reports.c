@@ -96,9 +96,10 @@ static void warn_of_hidden_change(const json_t *change, struct dc_outcome *out)
         "but earlier backups of its chain may lack changes%s",
         dc_json_str(change, "backup"), dc_json_str(change, "volume"),
         driver ? "CSI driver " : "the files' timestamps", driver ? driver : "",
-        driver ? ". No backup uses that driver's changed block tracking while "
-                 "status.hiddenChanges lists it"
-               : "");
+        driver
+            ? ". No backup in this namespace uses that driver's changed block tracking while "
+              "status.hiddenChanges lists it"
+            : "");
 }
 
 void dc_ex_report_hidden_changes(const json_t *export, const char *backup, const json_t *push,
