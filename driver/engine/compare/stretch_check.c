@@ -19,11 +19,10 @@
 
 struct block_decoder {
     const struct dc_stretch_plan *plan;
-    const struct dc_chain_index *index;
     const struct dc_codec *codec;
     void *state;
-    size_t block, planned_block; /* The current block's numbers in the index and the plan. */
-    uint64_t used, made;         /* Its bytes so far, before and after decompression. */
+    size_t block;
+    uint64_t used, made; /* Its bytes so far, before and after decompression. */
 };
 
 static int open_decoder(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
@@ -45,12 +44,12 @@ static enum dc_codec_status step_decoder(void *codec, struct dc_codec_io *io,
 {
     struct block_decoder *d = codec;
 
-    if (d->block == d->index->n_blocks || (d->used == 0 && io->in_left == 0))
+    while (d->block < d->plan->n_blocks && !d->plan->is_wanted[d->block])
+        d->block++;
+    if (d->block == d->plan->n_blocks || (d->used == 0 && io->in_left == 0))
         return DC_CODEC_BETWEEN;
-    while (!d->plan->is_wanted[d->planned_block])
-        d->planned_block++;
-    const uint64_t stored = d->index->blocks[d->block].len;
-    const uint64_t length = d->plan->lengths[d->planned_block];
+    const uint64_t stored = d->plan->stored_lengths[d->block];
+    const uint64_t length = d->plan->lengths[d->block];
     struct dc_codec_io part = {.in = io->in,
                                .in_left =
                                    (size_t)DC_MIN(stored - d->used, (uint64_t)io->in_left),
@@ -74,7 +73,6 @@ static enum dc_codec_status step_decoder(void *codec, struct dc_codec_io *io,
     io->out_left -= made;
     if (has_ended) {
         d->block++;
-        d->planned_block++;
         d->used = d->made = 0;
     }
     return status;
@@ -90,7 +88,6 @@ static void close_decoder(void *codec)
 }
 
 int dc_stretch_decoder_open(struct dc_stage *up, const struct dc_stretch_plan *plan,
-                            const struct dc_chain_index *index,
                             struct dc_decode_options options, struct dc_stage **ret,
                             struct dc_err *err)
 {
@@ -100,7 +97,7 @@ int dc_stretch_decoder_open(struct dc_stage *up, const struct dc_stretch_plan *p
         .step = step_decoder,
         .close = close_decoder};
     const struct block_decoder decoder = {
-        .plan = plan, .index = index, .codec = plan->is_gzip ? &dc_codec_gzip : &dc_codec_zstd};
+        .plan = plan, .codec = plan->is_gzip ? &dc_codec_gzip : &dc_codec_zstd};
 
     options.argument = &decoder;
     options.threads = 1; /* More threads would take input beyond the end of a block. */

@@ -15,10 +15,10 @@ struct unpack_input;
 
 /*
  * Opens the stage that decompresses the plan's wanted blocks, and verifies that each consists
- * of whole frames and has its planned length. `index` has only those blocks. Both are borrowed.
+ * of whole frames and has its planned length. `up` supplies only those blocks. The stage's
+ * thread reads the plan until the stage is closed, which happens after `up` is closed.
  */
 int dc_stretch_decoder_open(struct dc_stage *up, const struct dc_stretch_plan *plan,
-                            const struct dc_chain_index *index,
                             struct dc_decode_options options, struct dc_stage **ret,
                             struct dc_err *err);
 

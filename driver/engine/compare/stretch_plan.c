@@ -112,17 +112,20 @@ static int add_entry(struct planner *w, const struct dc_table_entry *e, struct d
     return 0;
 }
 
-static int allocate_plan(struct dc_stretch_plan *p, struct dc_err *err)
+static int allocate_plan(struct dc_stretch_plan *p, const struct dc_chain_index *index,
+                         struct dc_err *err)
 {
     p->is_wanted = calloc(p->n_blocks, sizeof *p->is_wanted);
+    p->stored_lengths = calloc(p->n_blocks, sizeof *p->stored_lengths);
     p->stretches = calloc(p->n_blocks, sizeof *p->stretches);
     p->inner = calloc(p->n_blocks, sizeof *p->inner);
-    if (!p->is_wanted || !p->stretches || !p->inner)
+    if (!p->is_wanted || !p->stored_lengths || !p->stretches || !p->inner)
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of the files");
     for (size_t i = 0; i < p->n_blocks; i++) {
         if (p->lengths[i] == 0)
             return dc_stretch_plan_fail_offsets(err);
         p->is_wanted[i] = true;
+        p->stored_lengths[i] = index->blocks[i].len;
     }
     return 0;
 }
@@ -148,7 +151,7 @@ int dc_stretch_plan_init(struct dc_stretch_plan *p, const struct dc_table_copy *
         return dc_stretch_plan_fail_offsets(err);
     p->is_gzip = head.record.is_gzip;
     w.size = head.record.size;
-    if (allocate_plan(p, err) != 0 ||
+    if (allocate_plan(p, keys->index, err) != 0 ||
         dc_digest_new("sha256", &w.stretch_keys.digest, err) != 0 ||
         dc_table_cursor_open(&cursor, table, err) != 0)
         return -1;
@@ -166,6 +169,7 @@ void dc_stretch_plan_done(struct dc_stretch_plan *p)
 {
     free(p->is_wanted);
     free(p->lengths);
+    free(p->stored_lengths);
     free(p->stretches);
     free(p->inner);
     *p = (struct dc_stretch_plan){0};

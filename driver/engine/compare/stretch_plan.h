@@ -35,9 +35,11 @@ struct dc_inner_block {
 struct dc_stretch_plan {
     struct dc_verified_cache *cache;
     bool is_gzip;
-    /* For each block of the index: whether it has to be read, and its uncompressed length. */
+    /* These have an element for each block of the index. */
     bool *is_wanted;
-    uint64_t *lengths;
+    uint64_t *lengths; /* Uncompressed. */
+    /* A copy, because the index is freed before the decoder's thread ends. */
+    uint64_t *stored_lengths;
     size_t n_blocks;
     /* Those of the reduced archive. */
     struct dc_stretch *stretches;

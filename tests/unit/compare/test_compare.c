@@ -164,7 +164,9 @@ TEST(a_long_list_ends_with_a_count)
     assert_non_null(strstr(text, "x (mode) and 4 more"));
 }
 
-/* Continues an archive at dir/data, whose zeros are a hole. Returns the number of differences. */
+/*
+ * Continues an archive at dir/data, whose zeros are a hole. Returns the number of differences.
+ */
 static uint64_t compare_in_pieces(size_t piece)
 {
     DC_AUTO(dc_archive_check_close) struct dc_archive_check c = {0};

@@ -340,8 +340,8 @@ static int compare_unknown_stretches(struct comparison *c, struct dc_err *err)
     if (dc_stretch_plan_init(&c->plan, &c->table, &c->keys, c->cache, may_skip_blocks(v),
                              err) == 0) {
         dc_source_chain_keep_blocks(v->source, c->plan.is_wanted);
-        if (dc_stretch_decoder_open(v->top, &c->plan, v->index, get_decode_options(v), &v->top,
-                                    err) == 0 &&
+        if (dc_stretch_decoder_open(v->top, &c->plan, get_decode_options(v), &v->top, err) ==
+                0 &&
             start_read_ahead(v, err) == 0 &&
             dc_stretch_check_run(&c->plan, &c->table, &input, err) == 0 &&
             backups_volume_read_rest(v, err) == 0)
