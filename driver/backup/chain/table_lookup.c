@@ -304,6 +304,12 @@ static bool take_page(const char **at, const char *end, uint64_t stored_at, stru
     return true;
 }
 
+static bool is_page_before(const struct page *a, const struct page *b)
+{
+    return dc_table_compare_paths(a->first_path, b->first_path) < 0 &&
+           a->archive_at < b->archive_at;
+}
+
 static int load_directory(struct dc_table_lookup *t, struct dc_err *err)
 {
     dc_autofree char *plain = NULL;
@@ -319,7 +325,7 @@ static int load_directory(struct dc_table_lookup *t, struct dc_err *err)
         return fail_memory(err);
     for (const char *at = plain; at < plain + len; stored_at = pages[n++].stored.end)
         if (!take_page(&at, plain + len, stored_at, &pages[n]) ||
-            (n > 0 ? dc_table_compare_paths(pages[n - 1].first_path, pages[n].first_path) >= 0
+            (n > 0 ? !is_page_before(&pages[n - 1], &pages[n])
                    : pages[n].first_path[0] != '\0' || pages[n].archive_at != 0))
             return dc_table_fail_damaged("its page directory is malformed", err);
     if (stored_at != t->sections[DC_TABLE_FILES].end)

@@ -60,6 +60,7 @@ struct table_spec {
     uint32_t entries;
     uint32_t repeated; /* If not 0, this entry has the path of the one before. */
     uint32_t missing;  /* The head counts this many entries more. */
+    uint32_t rewinds;  /* If not 0, the offsets in the archive restart after this entry. */
     uint64_t max_bytes;
     bool has_root; /* The first entry is the root, and the size is that of the entries. */
 };
@@ -81,6 +82,8 @@ static struct dc_buf write_table(struct table_spec spec, struct dc_table_head *r
 
         if (spec.has_root && i == 0)
             e.path = "";
+        if (i > 0 && i == spec.rewinds)
+            e.archive_bytes = 0 - UINT64_C(512) * i;
         assert_int_equal(dc_table_writer_add_entry(w, &e, &err), 0);
     }
     dc_table_writer_add_block(w, 300);
@@ -439,6 +442,16 @@ TEST(a_lookup_refuses_wrong_sections_with_valid_checksums)
             assert_true(edit_section(&s.table, i, bit));
         }
     assert_true(look_up(&s, "", DC_TABLE_SUBTREE, &n) == DC_OK && n == spec.entries);
+}
+
+/* The pages that a lookup reads may each be consistent, while one between them is not. */
+TEST(a_lookup_refuses_pages_whose_offsets_decrease)
+{
+    const struct table_spec spec = {.entries = 9000, .rewinds = 5000, .has_root = true};
+    DC_AUTO(free_stored) struct stored s = store_table(spec, NULL, DC_AGE_FILES);
+    uint32_t n;
+
+    assert_int_equal(look_up(&s, "", DC_TABLE_ONE_ENTRY, &n), DC_CORRUPT);
 }
 
 TEST(a_lookup_refuses_unusable_tables)
