@@ -341,7 +341,8 @@ static int extract_file(struct unpack *u, const char *path, struct archive_entry
         tree_close_file(u->tree, &fd, err) != 0)
         return -1;
     /* write_content() has started the writeback of the rest. */
-    background_flush_add(&u->flush, u->tree->root, (uint64_t)size % WRITE_BEHIND);
+    if (background_flush_add(&u->flush, u->tree->root, (uint64_t)size % WRITE_BEHIND, err) != 0)
+        return -1;
     return ceph_fuse_add_file(&u->ceph_fuse, path, err);
 }
 
@@ -684,7 +685,8 @@ static int finish_tree(struct unpack *u, struct dc_err *err)
 {
     const struct dc_archive_checker *checker = u->options->checker;
 
-    if ((checker && checker->end_archive(checker->arg, err) != 0) ||
+    if (background_flush_wait(&u->flush, err) != 0 ||
+        (checker && checker->end_archive(checker->arg, err) != 0) ||
         overrides_check_patterns(&u->overrides, err) != 0 ||
         (u->readback && file_readback_compare(u->readback, err) != 0) ||
         tree_flush_cached_dir(u->tree, err) != 0)

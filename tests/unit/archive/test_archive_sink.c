@@ -21,6 +21,7 @@
 
 /* If not 0, syncfs fails with this errno. */
 static int no_syncfs;
+static int first_syncfs_error; /* The same, but only for the first call. */
 static _Atomic unsigned syncfs_calls;
 static _Atomic int first_flushed, last_flushed; /* Descriptors. */
 
@@ -29,11 +30,12 @@ int __wrap_syncfs(int fd);
 int __wrap_syncfs(int fd)
 {
     assert_true(fcntl(fd, F_GETFD) >= 0);
-    if (syncfs_calls++ == 0)
+    const bool is_first = syncfs_calls++ == 0;
+    if (is_first)
         first_flushed = fd;
     last_flushed = fd;
-    errno = no_syncfs;
-    return no_syncfs ? -1 : 0;
+    errno = is_first && first_syncfs_error ? first_syncfs_error : no_syncfs;
+    return errno ? -1 : 0;
 }
 
 /* --- Stopping early --- */
@@ -155,6 +157,11 @@ TEST(many_small_files_are_also_flushed_meanwhile)
     archive_went_well(&r);
     assert_int_equal(syncfs_calls, 2);
     assert_int_not_equal(first_flushed, last_flushed);
+    syncfs_calls = 0;
+    first_syncfs_error = ENOSPC;
+    archive_run(&r, t.data, t.len);
+    first_syncfs_error = 0;
+    assert_int_equal(r.err.kind, DC_NO_SPACE);
     free(t.data);
     archive_run_done(&r);
 }
