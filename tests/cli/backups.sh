@@ -12,7 +12,8 @@ begin()
     "$object" reserve "s3+http://$at/$in/$1/.decant-owner" "$2" "${objects[@]}" >out 2>err || wrong "no mark in $1"
 }
 # store URL-PATH OWNER BASE VOLUME...: backs up ./VOLUME. BASE is - for a full backup. Optional variables: FIRST
-# is a line to put before the manifests, KEY a key file, and MORE a further object for the manifests.
+# is a line to put before the manifests, KEY a key file, and MORE a further object for the manifests. With
+# VERSIONED, they record the version of the index.
 store()
 {
     local volume type ending=zst since=() decryption=''
@@ -30,7 +31,7 @@ apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata: {name: $volume}
 spec:
-  s3: {url: "https://lost.example/b/$1/$volume.$ending", secretRef: login}
+  s3: {url: "https://lost.example/b/$1/$volume.$ending${VERSIONED:+?versionId=$(jq -r .version out)}", secretRef: login}
   checksum: $(jq -r .digest out)
   contentType: $type
   exact: {compression: zstd}

@@ -371,7 +371,7 @@ static int save_hard_link_targets(struct reading *r, struct dc_err *err)
 {
     /* Saving a target removes it from the original. */
     dc_autojson json_t *links = dc_xcheck(json_copy(r->directory.links));
-    dc_autofree const char **paths = dc_xcheck(calloc(json_object_size(links), sizeof *paths));
+    dc_autofree const char **paths = dc_xcalloc(json_object_size(links), sizeof *paths);
     size_t n = 0;
 
     for (void *i = json_object_iter(links); i; i = json_object_iter_next(links, i))
@@ -415,6 +415,18 @@ static int save_under_new_name(struct reading *r, struct dc_part_file *part, str
     return 0;
 }
 
+static const char *describe_verification(const struct reading *r)
+{
+    if (r->store.settings->salvage)
+        return "using only intact blocks";
+    if (!r->members.table)
+        return "and the whole volume is verified";
+    if (r->members.has_unverified_index)
+        return "and matches the index; the checksum in the manifests needs the whole volume, "
+               "and the rest of the volume was not checked";
+    return "and verified; the rest of the volume was not checked";
+}
+
 static int extract_file(struct reading *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
@@ -441,9 +453,7 @@ static int extract_file(struct reading *r, struct dc_err *err)
                                         path_to_json(s->to)),
                               err);
     copy_print_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
-                    s->salvage         ? "using only intact blocks"
-                    : r->members.table ? "and verified; the rest of the volume was not checked"
-                                       : "and the whole volume is verified");
+                    describe_verification(r));
     return 0;
 }
 

@@ -51,38 +51,43 @@ static int read_table_range(void *arg, uint64_t off, void *to, size_t len, size_
     return got == DC_PULL_END ? 0 : -1;
 }
 
+static char *get_index_name(const json_t *volume)
+{
+    return dc_xasprintf("%s" DC_CHAIN_ENDING, dc_json_text_or_empty(volume, "name"));
+}
+
 static int load_index(struct backups_members *m, struct backups_store *store,
                       const struct dc_backup *b, const json_t *volume, struct dc_err *err)
 {
     /* The manifests of a full backup may specify its data object instead. */
     dc_autojson json_t *indexed = dc_xcheck(json_deep_copy(volume));
+    dc_autofree char *index = get_index_name(volume);
 
     if (!dc_chain_is_index(dc_json_text_or_empty(volume, "object")))
-        dc_json_put(indexed, "object",
-                    json_sprintf("%s" DC_CHAIN_ENDING, dc_json_text_or_empty(volume, "name")));
+        dc_json_put(indexed, "object", json_string(index));
     if (backups_volume_open_with_table(store, b, indexed, &m->chain, err) != 0)
         return -1;
     m->index = m->chain.index;
+    m->has_unverified_index = !b->is_pushed && !m->chain.source->digest[0];
     return 0;
 }
 
 /*
  * The manifests have the checksum of the index, except for an unencrypted full backup, where it
- * covers all the data. That index must at least have the right form, and the recorded version
- * if the bucket may have been tampered with.
+ * covers all the data. Only manifests that specify the data object show that this is the reason
+ * for a mismatch. They are written last, so an index that is newer has replaced the original.
  */
 static bool is_index_of_backup(const struct backups_members *m, const struct dc_backup *b,
                                const json_t *volume)
 {
     const char *object = dc_json_text_or_empty(volume, "object");
+    dc_autofree char *index = get_index_name(volume);
 
-    if (b->is_pushed || m->chain.source->digest[0])
+    if (!m->has_unverified_index)
         return true;
-    if (m->index->n_objects != 1)
-        return false;
-    if (m->chain.store->settings->oldest_versions)
-        return dc_chain_is_index(object) && dc_json_text_or_empty(volume, "version")[0];
-    return dc_chain_is_index(object) || strcmp(object, m->index->objects[0].reference) == 0;
+    return !m->chain.store->settings->oldest_versions && !dc_chain_is_index(object) &&
+           m->index->n_objects == 1 && strcmp(object, m->index->objects[0].reference) == 0 &&
+           dc_json_int(json_object_get(b->objects, index), "modified") <= b->stored_s;
 }
 
 /* Leaves m->table NULL if there is no table for this index. */
@@ -112,6 +117,13 @@ int backups_members_open(struct backups_store *store, const struct dc_backup *b,
                          const json_t *volume, struct backups_members *ret, struct dc_err *err)
 {
     *ret = (struct backups_members){0};
+    /*
+     * The manifests record no version of the table, so its current one would be read. Without a
+     * key, any writer of the bucket can have forged that.
+     */
+    if (store->settings->oldest_versions && !b->encrypted &&
+        dc_json_text_or_empty(volume, "version")[0])
+        return 0;
     if (load_index(ret, store, b, volume, err) != 0)
         return dc_err_is_temporary(err) ? -1 : give_up_table(ret, err);
     if (ret->chain.source->starts_block && is_index_of_backup(ret, b, volume) &&
@@ -317,7 +329,7 @@ int backups_members_read(struct backups_members *m, const char **paths, size_t n
                          enum dc_table_scope scope, struct backups_visitor v,
                          struct dc_err *err)
 {
-    dc_autofree struct excerpt *excerpts = dc_xcheck(calloc(n, sizeof *excerpts));
+    dc_autofree struct excerpt *excerpts = dc_xcalloc(n, sizeof *excerpts);
     size_t count = 0;
 
     qsort((void *)paths, n, sizeof *paths, compare_paths);
@@ -328,6 +340,8 @@ int backups_members_read(struct backups_members *m, const char **paths, size_t n
             return give_up_table(m, err);
         if (x.at == x.end)
             continue;
+        if (count > 0 && x.at < excerpts[count - 1].end)
+            return give_up_table(m, err);
         if (count == 0 || x.at > excerpts[count - 1].end + GAP_MAX)
             excerpts[count++] = x;
         excerpts[count - 1].entries.last = paths[i];

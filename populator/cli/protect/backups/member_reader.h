@@ -18,6 +18,8 @@ struct backups_members {
     struct backups_volume chain;
     const struct dc_chain_index *index;
     uint64_t *block_ends; /* The offset in the archive at which each block ends. */
+    /* The checksum in the manifests is not that of the index. */
+    bool has_unverified_index;
 };
 
 typedef int backups_entry_fn(void *arg, struct dc_tar_entries *tar,
