@@ -90,7 +90,9 @@ static bool set_limits(const struct sandbox_job *job)
     limit_stacks_and_arenas();
     /* The OOM killer is to choose this process before its parent. That needs no privileges. */
     sandbox_write_proc_file("/proc/self/oom_score_adj", "1000");
-    (void)dc_count_processors(); /* Read the CPU quota while /sys is still accessible. */
+    /* Read the cgroup's limits while /sys is still accessible. */
+    (void)dc_count_processors();
+    (void)dc_get_memory_limit();
     return lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
            lower_limit(RLIMIT_AS, used + more);
 }

@@ -2,11 +2,13 @@
 /* catalogue/catalogue.c - lists the backups below one url, and puts them in order. */
 #include "catalogue/catalogue.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "age/age.h"
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "base/time/retention.h"
@@ -107,6 +109,43 @@ char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path)
     return dc_store_resolve_links(&DC_PREFIX_CALL(&c->top, STAT, path));
 }
 
+/* --- Memory --- */
+
+/* Estimates, which include the allocator's overhead and the data that retention adds. */
+#define OBJECT_BYTES        56u /* Without the name and the ETag. */
+#define DIRECTORY_BYTES     256u
+#define NESTED_BACKUP_BYTES 640u
+#define BACKUP_BYTES        (4 * DC_KIB)
+
+/* Returns what all catalogues of this process may take together, or 0 if there is no limit. */
+static uint64_t get_memory_budget(void)
+{
+    return dc_get_memory_limit() / 4 * 3;
+}
+
+static bool fits_budget(struct dc_memory_account *account, uint64_t bytes)
+{
+    const uint64_t budget = get_memory_budget();
+
+    (void)account;
+    return budget == 0 || bytes <= budget;
+}
+
+int dc_catalogue_reserve_memory(struct dc_catalogue *c, uint64_t bytes, struct dc_err *err)
+{
+    static struct dc_memory_account account = {.may_use = fits_budget};
+
+    c->memory.account = &account;
+    if (dc_memory_grow(&c->memory, c->memory.bytes + bytes, &(struct dc_err){0}) == 0)
+        return 0;
+    return dc_fail(err, DC_NO_MEMORY, 0,
+                   "the list of backups needs more than the %" PRIu64
+                   " MiB that the memory limit allows for it. Raise the limit, or run decant "
+                   "backups prune on a computer with more memory. A backup that is selected by "
+                   "name can still be restored",
+                   (uint64_t)(get_memory_budget() / DC_MIB));
+}
+
 /* --- Listing --- */
 
 struct listing {
@@ -145,7 +184,32 @@ static int record_nested_backup(struct listing *l, const char *path, struct dc_e
     if (json_object_setn_new_nocheck(json_object_getn(all, path, prefix_len), backup,
                                      schedule_len, json_string_nocheck(backup)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    return 0;
+    return dc_catalogue_reserve_memory(l->catalogue, NESTED_BACKUP_BYTES, err);
+}
+
+/* Returns the memory that a new object adds to its directory, and records it there. */
+static uint64_t count_object(struct dc_directory *d, const char *name, const char *etag)
+{
+    uint64_t bytes = OBJECT_BYTES + strlen(name) + strlen(etag);
+
+    if (d->n == 1)
+        bytes += DIRECTORY_BYTES;
+    if (d->is_counted_as_backup)
+        return bytes;
+    d->is_counted_as_backup = identifies_backup(name) || strcmp(name, DC_BACKUP_OWNER) == 0 ||
+                              dc_ends_with(name, DC_CHAIN_ENDING);
+    return d->is_counted_as_backup ? bytes + BACKUP_BYTES : bytes;
+}
+
+static int add_object(struct dc_catalogue *c, const char *directory, const char *name,
+                      const struct dc_object *o, struct dc_err *err)
+{
+    struct dc_directory *d = dc_listing_add(&c->listing, directory, strlen(directory));
+    const size_t n = d ? d->n : 0;
+
+    if (!d || !dc_directory_put(d, name, o))
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return d->n > n ? dc_catalogue_reserve_memory(c, count_object(d, name, o->etag), err) : 0;
 }
 
 static int record_object(void *arg, const struct dc_object *o, struct dc_err *err)
@@ -161,11 +225,7 @@ static int record_object(void *arg, const struct dc_object *o, struct dc_err *er
         return record_nested_backup(l, path, err);
     if (!dc_prefix_is_plain_name(name) || (slash && !dc_prefix_is_listed_name(directory)))
         return 0;
-    struct dc_directory *d =
-        dc_listing_add(&l->catalogue->listing, directory, strlen(directory));
-
-    return d && dc_directory_put(d, name, o) ? 0
-                                             : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return add_object(l->catalogue, directory, name, o, err);
 }
 
 /*
@@ -278,7 +338,7 @@ int dc_catalogue_list_schedule(const struct dc_store_prefix *top, const char *sc
 
 /* --- Listing the bases of a backup --- */
 
-/* The credentials may be limited to the prefix of the backup itself. */
+/* A denied base concerns only the backups that need it, so it does not fail the listing. */
 static int record_base(void *arg, struct dc_store_call *call, struct dc_err *err)
 {
     struct listing *l = arg;
@@ -367,6 +427,7 @@ void dc_catalogue_done(struct dc_catalogue *c)
     json_decref(c->positions);
     json_decref(c->groups);
     json_decref(c->nested_backups);
+    dc_memory_release(&c->memory);
     *c = (struct dc_catalogue){0};
 }
 

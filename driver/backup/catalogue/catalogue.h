@@ -15,6 +15,7 @@
 #pragma once
 
 #include "age/keys.h"
+#include "base/system/memory.h"
 #include "base/text/json.h"
 #include "catalogue/drill_file.h"
 #include "catalogue/listing.h"
@@ -114,18 +115,30 @@ struct dc_catalogue {
     unsigned outages; /* Reads that failed with a server or network error. */
     /* The caller prunes no pushed backups, so `pushes` is freed as soon as one is read. */
     bool discards_pushes;
+    /*
+     * The user gave the URL of one backup, and the credentials may be limited to its prefix. A
+     * base that may not be listed then counts as intact.
+     */
+    bool trusts_denied_bases;
 
     json_t *positions;   /* Map from each backup's name to its position. */
     json_t *groups;      /* See catalogue/groups.h. */
     size_t n_marked;     /* This many of the oldest backups are all marked as bases. */
     size_t cached_bytes; /* The total size of the texts added to `cached_objects`. */
     struct dc_prefetch prefetch;
+    struct dc_memory_charge memory; /* See dc_catalogue_reserve_memory(). */
 };
 
 #define dc_catalogue_foreach(c, b) \
     for (struct dc_backup *b = (c)->backups; b < (c)->backups + (c)->n; b++)
 
 /* --- catalogue.c. Adding or sorting invalidates pointers to backups. --- */
+
+/*
+ * Adds to the catalogue's estimated size. Fails with DC_NO_MEMORY if the catalogues of this
+ * process would take more than three quarters of its cgroup's memory limit.
+ */
+int dc_catalogue_reserve_memory(struct dc_catalogue *c, uint64_t bytes, struct dc_err *err);
 
 /*
  * Lists the backups in the subdirectories of `top`. A `scope` other than NULL limits that to

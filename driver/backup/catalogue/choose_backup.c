@@ -61,6 +61,44 @@ static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_
                    b->name, flaw, good->name, time);
 }
 
+/* --- Reading the backups that lack the volume --- */
+
+struct gap {
+    const char *schedule;
+    const struct dc_backup *first, *end;
+};
+
+static bool is_in_gap(const void *arg, const struct dc_backup *b)
+{
+    const struct gap *g = arg;
+
+    return b >= g->first && b < g->end && dc_backup_is_of_schedule(b->name, g->schedule);
+}
+
+static bool lists_volume(const struct dc_backup *b, const struct dc_backup_criteria *w)
+{
+    return dc_backup_is_of_schedule(b->name, w->schedule) &&
+           dc_json_strings_contain(b->volumes, w->volume);
+}
+
+/*
+ * Reads b. If its marker lacks the volume, a search goes on to the nearest backup whose marker
+ * lists it, so all backups up to that one are read in batches.
+ */
+static int read_with_gap(struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                         struct dc_backup *b, struct dc_err *err)
+{
+    struct gap g = {w->schedule, b, b};
+
+    if (b->needs || lists_volume(b, w))
+        return dc_catalogue_read(c, b, err);
+    while (g.first > c->backups && !lists_volume(g.first - 1, w))
+        g.first--;
+    while (g.end < c->backups + c->n && !lists_volume(g.end, w))
+        g.end++;
+    return dc_catalogue_read_many(c, is_in_gap, &g, err);
+}
+
 /* --- Verifying that no backup ever existed --- */
 
 static int fail_if_backup_was_deleted(void *schedule, const struct dc_object *v,
@@ -141,7 +179,7 @@ static int verify_no_backup_exists(struct dc_catalogue *c, const struct dc_backu
     dc_catalogue_foreach (c, b) {
         if (!dc_backup_is_of_schedule(b->name, w->schedule))
             continue;
-        if (dc_catalogue_read(c, b, err) != 0)
+        if (read_with_gap(c, w, b, err) != 0)
             return -1;
         if (may_include_volume(b, w->volume))
             return dc_fail(err, DC_PRECONDITION, 0,
@@ -192,8 +230,7 @@ static struct sibling parse_sibling(const char *text)
 
 static bool has_volume(const struct dc_backup *b, const struct dc_backup_criteria *w)
 {
-    return b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule) &&
-           dc_json_strings_contain(b->volumes, w->volume);
+    return b->has_manifests && lists_volume(b, w);
 }
 
 static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
@@ -393,7 +430,7 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
         if (!b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule) ||
             (w->as_of_s > 0 && b->time_s > w->as_of_s))
             continue;
-        if (dc_catalogue_read(c, b, err) != 0)
+        if ((lacking ? read_with_gap(c, w, b, err) : dc_catalogue_read(c, b, err)) != 0)
             return -1;
         const char *replacement =
             has_volume(b, w) ? NULL : dc_backup_find_replacement(b, w->volume);

@@ -2,7 +2,8 @@
 /*
  * catalogue/groups.c - stores the groups as a map from a key to an array of positions. A key
  * is the group's kind, followed by "VOLUME", "VOLUME/SOURCE" or "/SCHEDULE". "VOLUME/" has the
- * backups that record no source.
+ * backups that record no source. A volume's group is also divided by the backups' names: its key
+ * is followed by "\n=PREFIX" for the text before a date, or by "\n" for names without a date.
  */
 #include "catalogue/groups.h"
 
@@ -10,15 +11,26 @@
 #include <string.h>
 
 #include "catalogue/lineage.h"
+#include "catalogue/source_id.h"
 
 /* A key that is cut off only merges groups. */
-#define KEY_SIZE (2 * DC_OWNER_TEXT)
+#define KEY_SIZE      (2 * DC_OWNER_TEXT)
+#define NAME_KEY_SIZE (KEY_SIZE + DC_OWNER_TEXT)
 
 static const char *make_key(enum dc_group_kind kind, const char *volume, const char *source,
                             char ret[KEY_SIZE])
 {
     (void)snprintf(ret, KEY_SIZE, "%d%s%s%s", (int)kind, volume, source ? "/" : "",
                    source ? source : "");
+    return ret;
+}
+
+/* `date_at` is the result of dc_push_find_date() for the name. */
+static const char *make_name_key(const char *volume_key, const char *name, int date_at,
+                                 char ret[NAME_KEY_SIZE])
+{
+    (void)snprintf(ret, NAME_KEY_SIZE, "%s\n%s%.*s", volume_key, date_at < 0 ? "" : "=",
+                   date_at < 0 ? 0 : date_at, name);
     return ret;
 }
 
@@ -46,12 +58,22 @@ static bool add_member(json_t *groups, const char *key, json_t *position)
            json_array_append(members, position) == 0;
 }
 
+static bool add_volume_member(json_t *groups, const char *key, const char *name, int date_at,
+                              json_t *position)
+{
+    char name_key[NAME_KEY_SIZE];
+
+    return add_member(groups, key, position) &&
+           add_member(groups, make_name_key(key, name, date_at, name_key), position);
+}
+
 static bool add_backup(json_t *groups, const struct dc_catalogue *c, const struct dc_backup *b)
 {
     dc_autojson json_t *position = json_integer(b - c->backups);
     const unsigned last_kind = !dc_backup_is_good(c, b)  ? DC_GROUP_ANY
                                : b->drill.restored_s > 0 ? DC_GROUP_VERIFIED
                                                          : DC_GROUP_GOOD;
+    const int date_at = dc_push_find_date(b->name);
     char key[KEY_SIZE];
     const json_t *item;
     size_t i;
@@ -61,9 +83,10 @@ static bool add_backup(json_t *groups, const struct dc_catalogue *c, const struc
         const struct dc_lineage l = dc_backup_lineage(b, volume);
 
         for (unsigned kind = DC_GROUP_ANY; kind <= last_kind; kind++)
-            if (!add_member(groups, make_key(kind, volume, NULL, key), position) ||
-                !add_member(groups, make_key(kind, volume, get_source(b, volume), key),
-                            position) ||
+            if (!add_volume_member(groups, make_key(kind, volume, NULL, key), b->name, date_at,
+                                   position) ||
+                !add_volume_member(groups, make_key(kind, volume, get_source(b, volume), key),
+                                   b->name, date_at, position) ||
                 (l.was[0] && !add_member(groups, make_key(kind, l.was, NULL, key), position)))
                 return false;
     }
@@ -92,7 +115,8 @@ struct dc_group dc_group_of_volume(const struct dc_catalogue *c, enum dc_group_k
                                    const struct dc_backup *b, const char *volume)
 {
     const char *source = get_source(b, volume);
-    char key[KEY_SIZE];
+    const int date_at = b->is_pushed ? dc_push_find_date(b->name) : -1;
+    char key[KEY_SIZE], name_key[NAME_KEY_SIZE];
 
     /* A PVC that has replaced another one may be continued under either name. */
     if (dc_backup_lineage(b, volume).was[0])
@@ -100,7 +124,11 @@ struct dc_group dc_group_of_volume(const struct dc_catalogue *c, enum dc_group_k
     /* A backup that records no source may be of any source. */
     if (!source[0] || json_object_get(c->groups, make_key(kind, volume, "", key)))
         source = NULL;
-    return find_group(c, make_key(kind, volume, source, key));
+    (void)make_key(kind, volume, source, key);
+    /* Pushes named web-DATE and db-DATE are of different disks. An undated one may be of either. */
+    if (date_at < 0 || json_object_get(c->groups, make_name_key(key, "", -1, name_key)))
+        return find_group(c, key);
+    return find_group(c, make_name_key(key, b->name, date_at, name_key));
 }
 
 struct dc_group dc_group_of_schedule(const struct dc_catalogue *c, const struct dc_backup *b)

@@ -19,6 +19,7 @@ struct dc_directory {
     struct dc_listed_object **objects; /* Sorted by name, and followed by NULL. */
     size_t n;
     bool is_denied; /* The credentials may not list it, so its objects are unknown. */
+    bool is_counted_as_backup; /* The memory for a backup has been reserved. */
     char name[];
 };
 

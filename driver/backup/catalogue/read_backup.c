@@ -442,6 +442,19 @@ static int measure_linked_object(const struct dc_catalogue *c, const char *path,
     return 0;
 }
 
+static void record_denied_base(const struct dc_catalogue *c, struct dc_backup *b,
+                               const char *base)
+{
+    if (c->trusts_denied_bases || b->problem[0])
+        return;
+    b->error_kind = DC_DENIED;
+    record_problem(
+        b, DC_BACKUP_UNREADABLE,
+        "%s needs backup %s, which these credentials may not list. Allow them to list "
+        "all backups at this URL",
+        b->name, base);
+}
+
 /*
  * Checks that an object referenced by an index ("NAME" or "../DIRECTORY/NAME") exists with the
  * right size, and records the dependency.
@@ -459,8 +472,10 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     char path[2 * NAME_SIZE];
 
     (void)snprintf(path, sizeof path, "%.*s/%s", (int)len, directory, name);
-    if (objects && objects->is_denied)
+    if (objects && objects->is_denied) {
+        record_denied_base(c, b, objects->name);
         return add_dependency(c, b, path, err);
+    }
     if (!listed && measure_linked_object(c, path, &size, err) != 0)
         return -1;
     /*

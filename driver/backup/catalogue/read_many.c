@@ -4,9 +4,12 @@
 
 #include "base/text/text.h"
 #include "catalogue/read_backup.h"
+#include "catalogue/source_id.h"
 #include "chain/backup_names.h"
 
 #define BATCH_BACKUPS 64u
+/* The most memory that one volume of a backup takes once it has been read. */
+#define VOLUME_BYTES DC_KIB
 /* How far the clock that dates a marker may be ahead of the one that dates the objects. */
 #define CLOCK_ERROR_S (24 * 3600)
 
@@ -31,9 +34,23 @@ static uint64_t get_wanted_bytes(const struct dc_backup *b, const struct dc_list
     return dc_backup_is_manifests(o->name) ? DC_MIB : 0;
 }
 
-static bool is_unread(const struct dc_backup *b, enum depth depth)
+static bool should_read(const struct dc_backup *b, enum depth depth, dc_backup_filter_fn *wants,
+                        const void *arg)
 {
-    return b->objects && !(depth == MARKERS ? b->volumes : b->needs);
+    return b->objects && !(depth == MARKERS ? b->volumes : b->needs) &&
+           (!wants || wants(arg, b));
+}
+
+/* Returns the memory that reading adds. It is counted once, when the marker is read. */
+static uint64_t estimate_memory(const struct dc_backup *b)
+{
+    uint64_t bytes = 0;
+
+    if (b->volumes)
+        return 0;
+    dc_directory_foreach (b->objects, o)
+        bytes += dc_ends_with(o->name, DC_CHAIN_ENDING) ? VOLUME_BYTES : 0;
+    return bytes;
 }
 
 static int read_batch(struct dc_catalogue *c, struct dc_backup *const *batch, size_t n,
@@ -56,11 +73,16 @@ static int read_range(struct dc_catalogue *c, struct dc_backup *first, struct dc
                       struct dc_err *err)
 {
     struct dc_backup *batch[BATCH_BACKUPS];
+    uint64_t bytes = 0;
     size_t n = 0;
 
+    for (const struct dc_backup *b = first; b < end; b++)
+        bytes += should_read(b, depth, wants, arg) ? estimate_memory(b) : 0;
+    if (dc_catalogue_reserve_memory(c, bytes, err) != 0)
+        return -1;
     for (struct dc_backup *b = end; b > first;) {
         b--;
-        if (!is_unread(b, depth) || (wants && !wants(arg, b)))
+        if (!should_read(b, depth, wants, arg))
             continue;
         if (n == 0)
             dc_prefetch_done(&c->prefetch);
@@ -130,23 +152,46 @@ static bool may_be_latest(const void *arg, const struct dc_backup *b)
            (b->stored_s == 0 || b->stored_s + CLOCK_ERROR_S >= s->started_s);
 }
 
+/*
+ * Returns when a backup that has been read began, or 0 if that is unknown. The volumes of a push
+ * may be days apart, and other backups may build on the earliest.
+ */
+static int64_t get_start_time(const struct dc_backup *b)
+{
+    int64_t started_s = b->record.time_s;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (b->is_pushed ? b->volumes : NULL, i, volume)
+        started_s = DC_MIN(started_s, dc_push_get_time(b, json_string_value(volume)));
+    return started_s;
+}
+
+static struct dc_backup *find_last_finished(const struct dc_catalogue *c, const char *schedule)
+{
+    for (size_t i = c->n; i-- > 0;)
+        if (may_be_latest(&(struct latest_search){schedule, 0}, &c->backups[i]))
+            return &c->backups[i];
+    return NULL;
+}
+
 int dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule, struct dc_err *err)
 {
-    struct latest_search s = {.schedule = schedule};
-    struct dc_backup *end = c->backups + c->n;
+    struct latest_search s = {schedule, INT64_MAX};
 
-    while (end > c->backups && !may_be_latest(&s, end - 1))
-        end--;
-    if (end == c->backups)
-        return 0;
-    /* Pushes have a marker for each volume, and the oldest ones only show their bases. */
-    const enum depth depth = end[-1].is_pushed || !schedule[0] ? EVERYTHING : MARKERS;
+    /* Sorting may put a backup last that began earlier, so the search has to go further back. */
+    for (struct dc_backup *last; (last = find_last_finished(c, schedule));) {
+        /* Pushes have a marker for each volume, and the oldest ones only show their bases. */
+        const enum depth depth = last->is_pushed || !schedule[0] ? EVERYTHING : MARKERS;
 
-    if (read_range(c, end - 1, end, depth, NULL, NULL, err) != 0)
-        return -1;
-    s.started_s = end[-1].record.time_s;
-    if (read_range(c, c->backups, end, depth, may_be_latest, &s, err) != 0)
-        return -1;
-    dc_catalogue_sort(c);
+        if (read_range(c, last, last + 1, depth, NULL, NULL, err) != 0)
+            return -1;
+        if (get_start_time(last) >= s.started_s)
+            break;
+        s.started_s = get_start_time(last);
+        if (read_range(c, c->backups, last, depth, may_be_latest, &s, err) != 0)
+            return -1;
+        dc_catalogue_sort(c);
+    }
     return 0;
 }

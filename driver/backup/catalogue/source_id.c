@@ -62,6 +62,13 @@ static struct dated_name split_at_date(const char *name)
     return (struct dated_name){0};
 }
 
+int dc_push_find_date(const char *name)
+{
+    const struct dated_name parts = split_at_date(name);
+
+    return parts.suffix ? (int)parts.prefix_len : -1;
+}
+
 /* --- Sources --- */
 
 static const json_t *get_field(const struct dc_backup *b, const char *volume, const char *key)

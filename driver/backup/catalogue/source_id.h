@@ -33,3 +33,6 @@ int64_t dc_push_get_time(const struct dc_backup *b, const char *volume);
  * must be in the same catalogue.
  */
 bool dc_push_is_later(const struct dc_backup *a, const struct dc_backup *b, const char *volume);
+
+/* Returns the offset of the first date or weekday in a backup's name, or -1 if it has none. */
+int dc_push_find_date(const char *name);

@@ -124,3 +124,18 @@ unsigned dc_count_processors(void)
     (void)pthread_once(&once, find_processors);
     return processors;
 }
+
+static uint64_t memory_limit;
+
+static void find_memory_limit(void)
+{
+    memory_limit = dc_cgroup_find_memory_bytes("");
+}
+
+uint64_t dc_get_memory_limit(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    (void)pthread_once(&once, find_memory_limit);
+    return memory_limit;
+}

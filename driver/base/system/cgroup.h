@@ -16,3 +16,5 @@ uint64_t dc_cgroup_find_processors(const char *root);
  * from 1 to DC_THREADS_MAX. The first result is kept, since a sandbox cannot read the quota.
  */
 unsigned dc_count_processors(void);
+/* Returns the cgroup's memory limit, or 0 if it has none. The first result is kept here too. */
+uint64_t dc_get_memory_limit(void);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/text/secret_text.h"
+#include "base/text/text_list.h"
 #include "catalogue/choose_backup.h"
 #include "chain/losses.h"
 #include "node/tasks/tasks.h"
@@ -47,6 +48,15 @@ static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup
     return dc_backup_check_access(b, err);
 }
 
+static int list_one_backup(const struct dc_store_prefix *top, const char *name,
+                           struct dc_catalogue *c, struct dc_err *err)
+{
+    char scope[sizeof c->scope];
+
+    (void)snprintf(scope, sizeof scope, "%s/", name);
+    return dc_catalogue_list(top, dc_chain_is_name(name) ? scope : NULL, c, err);
+}
+
 /*
  * Lists one backup or one schedule. Concluding that a schedule has no backups takes evidence
  * from the whole URL.
@@ -55,11 +65,8 @@ static int list_backups(const struct dc_store_prefix *top,
                         const Decant__V1alpha1__FindBackupRequest *req, struct dc_catalogue *c,
                         struct dc_err *err)
 {
-    char scope[sizeof c->scope];
-
-    (void)snprintf(scope, sizeof scope, "%s/", req->name);
     if (req->name[0])
-        return dc_catalogue_list(top, dc_chain_is_name(req->name) ? scope : NULL, c, err);
+        return list_one_backup(top, req->name, c, err);
     if (dc_catalogue_list_schedule(top, req->schedule, c, err) != 0)
         return -1;
     dc_catalogue_foreach (c, b)
@@ -68,6 +75,32 @@ static int list_backups(const struct dc_store_prefix *top,
             return 0;
     dc_catalogue_done(c);
     return dc_catalogue_list(top, NULL, c, err);
+}
+
+/*
+ * Handles the error in `err` if the schedule does not fit into memory, by using only the backup
+ * that the user has selected. If that lacks the volume or has a problem, the answer depends on
+ * the other backups, so the error stands.
+ */
+static int choose_without_schedule(const struct dc_store_prefix *top,
+                                   const struct dc_backup_criteria *w, struct dc_catalogue *c,
+                                   struct dc_backup **ret, struct dc_err *err)
+{
+    const struct dc_err refusal = *err;
+
+    if (err->kind != DC_NO_MEMORY || !w->chosen[0])
+        return -1;
+    dc_err_clear(err);
+    dc_catalogue_done(c);
+    if (list_one_backup(top, w->chosen, c, err) != 0 || dc_catalogue_read_all(c, err) != 0)
+        return -1;
+    const struct dc_backup *b = dc_catalogue_find(c, w->chosen);
+
+    if (!b || (dc_json_strings_contain(b->volumes, w->volume) &&
+               !dc_backup_describe_problem(c, b)[0]))
+        return dc_catalogue_choose_backup(c, w, ret, err);
+    *err = refusal;
+    return -1;
 }
 
 int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *reply,
@@ -96,10 +129,14 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
 
     if (!req->name[0] && (!req->schedule[0] || !req->volume[0]))
         return dc_fail(err, DC_BAD_INPUT, 0, "expected a name, or a schedule and a volume");
-    if (list_backups(&top, req, &c, err) != 0)
+    if (list_backups(&top, req, &c, &why) != 0 && why.kind != DC_NO_MEMORY) {
+        *err = why;
         return -1;
-    if ((req->name[0] ? find_named(&c, req->name, &b, &why)
-                      : dc_catalogue_choose_backup(&c, &wish, &b, &why)) != 0) {
+    }
+    if (why.kind == DC_OK)
+        (void)(req->name[0] ? find_named(&c, req->name, &b, &why)
+                            : dc_catalogue_choose_backup(&c, &wish, &b, &why));
+    if (why.kind != DC_OK && choose_without_schedule(&top, &wish, &c, &b, &why) != 0) {
         to->is_damage = why.kind == DC_CORRUPT;
         if (to->is_damage || why.kind == DC_PRECONDITION)
             return dc_msg_text(&to->obstacle, why.msg, err);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/system/cgroup.h"
 #include "base/text/text_list.h"
 #include "catalogue/lineage.h"
 #include "catalogue/prune.h"
@@ -44,7 +45,14 @@ static struct remote {
     size_t n_pending;
     unsigned round_trips, requests;
     unsigned failing_request; /* Its number, counted from 1. */
+    uint64_t memory_limit;
 } remote;
+
+__typeof__(dc_get_memory_limit) __wrap_dc_get_memory_limit;
+uint64_t __wrap_dc_get_memory_limit(void)
+{
+    return remote.memory_limit;
+}
 
 static void answer_requests(struct dc_loop_timer *timer)
 {
@@ -228,6 +236,78 @@ TEST_WITH(a_restore_ignores_other_schedules, open_remote, close_remote)
     check_choice(&request, NAME("db", 0), 6);
 }
 
+TEST_WITH(backups_that_lack_a_volume_are_read_concurrently, open_remote, close_remote)
+{
+    Decant__V1alpha1__FindBackupRequest request = DECANT__V1ALPHA1__FIND_BACKUP_REQUEST__INIT;
+    char schedule[] = "db", volume[] = "logs", step[2 * NAME_SIZE];
+
+    store_days("export", "db", 100);
+    request.schedule = schedule;
+    request.volume = volume;
+    request.allows_none = request.allows_mixed = true;
+    /* The listing takes 72 of the round trips. */
+    check_choice(&request, "", 120);
+    request.as_of = DAY_S;
+    check_choice(&request, "", 120);
+    /* The search ends at a backup with the volume. */
+    (void)snprintf(step, sizeof step, "volume=logs; export %s", NAME("db", 96));
+    bucket_run_script(&remote.bucket, step);
+    request.as_of = 0;
+    check_choice(&request, NAME("db", 96), 120);
+    assert_in_range(remote.requests, 100, 190);
+}
+
+static void check_refused_for_memory(const Decant__V1alpha1__FindBackupRequest *request)
+{
+    Decant__V1alpha1__FindBackupResponse reply = DECANT__V1ALPHA1__FIND_BACKUP_RESPONSE__INIT;
+    struct dc_err err = {0};
+
+    remote.requests = 0;
+    assert_int_equal(
+        dc_serve_find_backup(&(struct dc_push_object){.store = remote.bucket.top.store},
+                             request, &reply, &err),
+        -1);
+    assert_int_equal(err.kind, DC_NO_MEMORY);
+    assert_non_null(strstr(err.msg, "can still be restored"));
+}
+
+TEST_WITH(only_a_named_backup_is_found_if_memory_is_short, open_remote, close_remote)
+{
+    Decant__V1alpha1__FindBackupRequest request = DECANT__V1ALPHA1__FIND_BACKUP_REQUEST__INIT;
+    char schedule[] = "db", volume[] = "disk", other[] = "logs";
+
+    store_days("export", "db", 100);
+    remote.memory_limit = 64 * DC_KIB;
+    request.schedule = schedule;
+    request.volume = volume;
+    check_refused_for_memory(&request);
+    assert_in_range(remote.requests, 1, 10);
+    request.chosen = NAME("db", 50);
+    check_choice(&request, NAME("db", 50), 15);
+    /* An earlier backup may have this volume, so it must not start empty. */
+    request.volume = other;
+    request.allows_none = true;
+    check_refused_for_memory(&request);
+    request.name = NAME("db", 50);
+    check_choice(&request, NAME("db", 50), 3);
+}
+
+TEST_WITH(memory_is_reserved_before_reading_and_is_shared, open_remote, close_remote)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue second = {0};
+    struct dc_err err = {0};
+
+    store_days("export", "db", 100);
+    remote.memory_limit = (list_all()->memory.bytes + 50 * DC_KIB) / 3 * 4;
+    struct dc_catalogue *c = list_all();
+
+    assert_int_equal(dc_catalogue_read_all(c, &err), -1);
+    assert_int_equal(err.kind, DC_NO_MEMORY);
+    assert_int_equal(remote.requests, 0);
+    assert_int_equal(dc_catalogue_read_latest(c, "db", &(struct dc_err){0}), 0);
+    assert_int_equal(dc_catalogue_list(&c->top, NULL, &second, &(struct dc_err){0}), -1);
+}
+
 TEST_WITH(the_objects_of_a_backup_are_deleted_concurrently, open_remote, close_remote)
 {
     struct dc_store_prefix prefix = remote.bucket.top;
@@ -291,6 +371,7 @@ TEST_WITH(a_listed_object_takes_little_memory, open_remote, close_remote)
 
     assert_int_equal(c->n, LISTED_BACKUPS);
     assert_true(measure_heap() <= before + (size_t)150 * LISTED_BACKUPS * OBJECTS_PER_BACKUP);
+    assert_true(measure_heap() <= before + c->memory.bytes + DC_MIB);
     /* The cache has room for the newest of them. */
     dc_catalogue_foreach (c, b)
         b->cached_objects = b > c->backups + c->n - 3 ? json_object() : NULL;
@@ -324,15 +405,19 @@ enum history {
     A_NEW_SOURCE_EACH_DAY,
     A_NEW_LINEAGE_HALFWAY,
     ALL_NEED_A_KEY,
+    FOREIGN_PUSHES_OF_THE_SAME_SOURCE,
     HISTORIES
 };
 
 static struct dc_backup make_backup(enum history history, char (*names)[NAME_SIZE], size_t day,
                                     size_t n)
 {
-    const char *name = format_name("db", day, names[day]);
+    const bool has_two_owners = history == FOREIGN_PUSHES_OF_THE_SAME_SOURCE;
+    const bool is_foreign = has_two_owners && day % 2 == 0;
+    const char *name = format_name(is_foreign ? "web" : "db", day, names[day]);
     const char *volume = history == A_NEW_VOLUME_EACH_DAY ? name : "disk";
-    const bool is_pushed = history == ONE_SOURCE || history == A_NEW_SOURCE_EACH_DAY;
+    const bool is_pushed =
+        history == ONE_SOURCE || history == A_NEW_SOURCE_EACH_DAY || has_two_owners;
     const bool has_new_line = history == A_NEW_LINEAGE_HALFWAY && day > n / 2;
 
     return (struct dc_backup){
@@ -341,14 +426,14 @@ static struct dc_backup make_backup(enum history history, char (*names)[NAME_SIZ
         .has_manifests = !is_pushed,
         .is_pushed = is_pushed,
         .has_index = true,
-        .is_ours = true,
+        .is_ours = !is_foreign,
         .state = history == ALL_NEED_A_KEY ? DC_BACKUP_NEEDS_KEY : DC_BACKUP_COMPLETE,
         .drill.restored_s = day % 10 == 9,
         .volumes = json_pack("[s]", volume),
         .needs = day % 7 ? json_pack("[s]", names[day - 1]) : json_array(),
         .lineages = json_pack("{ss}", volume, has_new_line ? "line=b" : "line=a"),
         .pushes = is_pushed ? json_pack("{s{ss}}", volume, "source",
-                                        history == ONE_SOURCE ? "sda" : name)
+                                        history == A_NEW_SOURCE_EACH_DAY ? name : "sda")
                             : NULL};
 }
 

@@ -46,7 +46,19 @@ int __wrap_dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup,
         if (dc_json_strings_contain(backup->missing,
                                     json_string_value(json_array_get(backup->volumes, i))))
             assert_int_equal(json_array_remove(backup->volumes, i), 0);
+    if (!backup->needs)
+        backup->needs = json_array();
     return fail_if_down(backup->name, err);
+}
+
+__typeof__(dc_catalogue_read_many) __wrap_dc_catalogue_read_many;
+int __wrap_dc_catalogue_read_many(struct dc_catalogue *c, dc_backup_filter_fn *wants,
+                                  const void *arg, struct dc_err *err)
+{
+    dc_catalogue_foreach (c, b)
+        if (wants(arg, b) && __wrap_dc_catalogue_read(c, b, err) != 0)
+            return -1;
+    return 0;
 }
 
 __typeof__(dc_catalogue_read_markers) __wrap_dc_catalogue_read_markers;
@@ -108,6 +120,7 @@ static void release_backups(struct dc_catalogue *c)
         json_decref(b->volumes);
         json_decref(b->missing);
         json_decref(b->lineages);
+        json_decref(b->needs);
     }
 }
 

@@ -26,6 +26,7 @@ static int read_all(struct bucket *b, struct dc_err *err)
     if (dc_catalogue_list(&b->top, bucket_get(b, "only", NULL), &b->catalogue, err) != 0)
         return -1;
     b->catalogue.manifests_version = bucket_get(b, "manifests-version", NULL);
+    b->catalogue.trusts_denied_bases = bucket_has(b, "single-backup");
     if (bucket_has(b, "markers-first") &&
         dc_catalogue_read_markers(&b->catalogue, NULL, SIZE_MAX, err) != 0)
         return -1;
@@ -120,8 +121,11 @@ static const struct bucket_row only_an_intact_backup_is_good[] = {
      "complete good needs=Mon"},
     {"such a base is missing", "only=Tue/; erase Mon/*", "damaged needs=Mon"},
     {"such a base is truncated", "only=Tue/; size Mon/disk.zst 1", "damaged needs=Mon"},
-    {"such a base may not be listed", "only=Tue/; erase Mon/*; fail list Mon/ DENIED",
-     "complete good needs=Mon"},
+    {"such a base may not be listed", "only=Tue/; fail list Mon/ DENIED", "error=DENIED"},
+    {"nor may that of a damaged backup",
+     "only=Tue/; fail list Mon/ DENIED; put Tue" MANIFESTS " x", "damaged needs=Mon"},
+    {"the URL is that of the backup itself",
+     "only=Tue/; single-backup; erase Mon/*; fail list Mon/ DENIED", "complete good needs=Mon"},
     {"such a base is behind delete markers", "only=Tue/; versions; hide *; oldest",
      "complete good needs=Mon"},
     {"its own data is missing", "only=Tue; erase Tue/disk.changes", "damaged needs=Mon"},
@@ -428,6 +432,16 @@ static const struct bucket_row only_what_may_be_the_latest_is_read[] = {
     {"another schedule", "export Mon; export web-19700109-000000", "Mon"},
     {"only another schedule", "export web-19700109-000000", ""},
     {"pushes", "push Mon; push Wed; push Thu", "Wed(all) Thu(all)"},
+    {"a volume was added to the base of the latest push",
+     "push a; push b a; volume=logs; push a; date a/logs* 300000; edit a/logs" DC_BACKUP_PUSH
+     " time 10|time 300000; schedule=",
+     "a(all) b(all)"},
+    {"a push has a volume without a marker",
+     "push Mon; push Thu; volume=logs; push Thu; erase Thu" PUSH, "Mon(all) Thu(all)"},
+    {"the added volume puts the base after another push",
+     "push Mon; push Tue Mon; push Thu; volume=logs; push Mon; date Mon/logs* 700000; edit "
+     "Mon/logs" DC_BACKUP_PUSH " 345610|700000",
+     "Thu(all) Mon(all) Tue(all)"},
     {"the newest is a push", "export Mon; push Thu", "Thu(all)"},
     {"names without a time", "export a; export b; export Mon; schedule=", "a(all) b(all)"},
 };

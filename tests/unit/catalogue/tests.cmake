@@ -6,7 +6,7 @@ target_link_options(test_pushed_disks PRIVATE -Wl,--wrap=dc_catalogue_group)
 decant_scene_test(choose_backup "decant_catalogue;decant_runtime")
 target_link_options(test_choose_backup PRIVATE
     -Wl,--wrap=dc_catalogue_read -Wl,--wrap=dc_catalogue_read_markers -Wl,--wrap=dc_catalogue_read_latest
-    -Wl,--wrap=dc_prefix_list_versions)
+    -Wl,--wrap=dc_catalogue_read_many -Wl,--wrap=dc_prefix_list_versions)
 
 add_library(bucket_tables STATIC
     ${CMAKE_CURRENT_LIST_DIR}/bucket_tables.c ../lib/memory_store.c ../lib/fault.c ../lib/dir_fixture.c)
@@ -18,4 +18,5 @@ foreach(module catalogue read_backup remove_backup)
 endforeach()
 decant_test(unit sync_backups LINK bucket_tables decant_node)
 decant_test(unit catalogue_scale LINK bucket_tables decant_node)
-target_link_options(test_catalogue_scale PRIVATE LINKER:--wrap=dc_json_strings_contain,--wrap=dc_backup_is_good)
+target_link_options(test_catalogue_scale PRIVATE
+    LINKER:--wrap=dc_json_strings_contain,--wrap=dc_backup_is_good,--wrap=dc_get_memory_limit)

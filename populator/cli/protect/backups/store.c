@@ -301,9 +301,11 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
     free(store->url);
     store->credentials.spec.url = store->url = url;
     dc_autofree char *scope = dc_xasprintf("%s/", store->single_backup);
-    if (open_url(store, err) != 0)
+    if (open_url(store, err) != 0 ||
+        list_url(store, needs_all_backups(store) ? NULL : scope, err) != 0)
         return -1;
-    return list_url(store, needs_all_backups(store) ? NULL : scope, err);
+    store->catalogue.trusts_denied_bases = true;
+    return 0;
 }
 
 int backups_open(const struct backups_settings *s, const char *command,
@@ -502,10 +504,12 @@ static int sort_matching_backups(struct backups_store *store, const struct dc_ba
         return 0;
     (void)snprintf(schedule, sizeof schedule, "%.*s", (int)dc_backup_schedule_len(any->name),
                    any->name);
-    /* A recovery compares the histories of all backups. */
-    if (schedule[0] && !any->is_pushed && strcmp(store->command, "recover") == 0)
-        return dc_catalogue_read_markers(&store->catalogue, schedule, store->catalogue.n, err);
-    return dc_catalogue_read_latest(&store->catalogue, schedule, err);
+    if (strcmp(store->command, "recover") != 0)
+        return dc_catalogue_read_latest(&store->catalogue, schedule, err);
+    /* A recovery compares the volumes and the histories of all backups. */
+    if (!schedule[0] || any->is_pushed)
+        return dc_catalogue_read_all(&store->catalogue, err);
+    return dc_catalogue_read_markers(&store->catalogue, schedule, store->catalogue.n, err);
 }
 
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err)
