@@ -170,7 +170,7 @@ static int64_t get_start_time(const struct dc_backup *b)
 static struct dc_backup *find_last_finished(const struct dc_catalogue *c, const char *schedule)
 {
     for (size_t i = c->n; i-- > 0;)
-        if (may_be_latest(&(struct latest_search){schedule, 0}, &c->backups[i]))
+        if (may_be_latest(&(struct latest_search){.schedule = schedule}, &c->backups[i]))
             return &c->backups[i];
     return NULL;
 }

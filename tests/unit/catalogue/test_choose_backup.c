@@ -51,13 +51,28 @@ int __wrap_dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup,
     return fail_if_down(backup->name, err);
 }
 
+/* The days of the backups that were read together. Each batch ends with a semicolon. */
+static char batches[32];
+
+static void log_batch(char letter)
+{
+    const size_t len = strlen(batches);
+
+    (void)snprintf(batches + len, sizeof batches - len, "%c", letter);
+}
+
 __typeof__(dc_catalogue_read_many) __wrap_dc_catalogue_read_many;
 int __wrap_dc_catalogue_read_many(struct dc_catalogue *c, dc_backup_filter_fn *wants,
                                   const void *arg, struct dc_err *err)
 {
-    dc_catalogue_foreach (c, b)
-        if (wants(arg, b) && __wrap_dc_catalogue_read(c, b, err) != 0)
+    dc_catalogue_foreach (c, b) {
+        if (!wants(arg, b))
+            continue;
+        log_batch(b->name[10]);
+        if (__wrap_dc_catalogue_read(c, b, err) != 0)
             return -1;
+    }
+    log_batch(';');
     return 0;
 }
 
@@ -390,4 +405,27 @@ TEST(the_choice_agrees_with_the_namespaces_own_export)
     };
 
     scene_check(BUCKET "own=" DAY(3), rows, DC_LEN(rows), choose);
+}
+
+static void choose_and_list_batches(struct scene *s)
+{
+    batches[0] = '\0';
+    choose(s);
+    scene_add(s, batches[0], "%s", batches);
+}
+
+TEST(backups_without_the_volume_are_read_together)
+{
+    static const struct scene_case rows[] = {
+        {"the latest has it", "", "4 of 4"},
+        {"the one before has it", "b.r.v.data=null", "3 of 4"},
+        {"the oldest has it", "b.r.v.data=null b.q.v.data=null", "2 of 4 34;"},
+        {"none has it", NO_DATA, "empty 234;"},
+        {"one is of another schedule", NO_DATA OF_WEB(p), "empty 34;"},
+        {"a later one has it", "b.p.v.data=null b.q.v.data=null as_of=" DAY(2), "waits 23;"},
+        {"the only one is unfinished",
+         NO_DATA "b.p=null b.q=null " UNFINISHED(r) "down=" DAY(4), "error 4"},
+    };
+
+    scene_check(BUCKET "mixed=true", rows, DC_LEN(rows), choose_and_list_batches);
 }
