@@ -166,6 +166,20 @@ spec:
             description: >-
               It can be restored, but does not count as protection. kubectl describe volumeexport {{ $labels.name }} -n
               {{ $labels.namespace }} shows what it lacks.
+        - alert: DecantBackupHiddenChange
+          expr: >-
+            max by (namespace, name) (
+            label_replace(decant_backup_hidden_changes, "namespace", "$1", "exported_namespace", "(.+)")) > 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackuphiddenchange
+            summary: 'Backups of {{ $labels.namespace }}/{{ $labels.name }} may lack changes'
+            description: >-
+              A backup has found a change in data that seemed unchanged. That backup is correct. kubectl describe
+              volumeexport {{ $labels.name }} -n {{ $labels.namespace }} shows it in status.hiddenChanges.
+              If that lists a CSI driver, other namespaces still use its changed block tracking, until an
+              administrator sets the storage trait changed-block-tracking to "false".
         - alert: DecantBackupAmbiguous
           expr: >-
             max by (namespace, name) (
@@ -477,6 +491,18 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantbackupdegraded
             summary: 'The latest backups of {{ $value }} VolumeExports are Degraded'
             description: kubectl decant status -A shows which.
+        - alert: DecantBackupHiddenChange
+          expr: >-
+            max(decant_controller_affected_objects{problem="backup_hidden_change"}) > 0
+            unless on () decant_backup_hidden_changes
+          for: 30m
+          labels: {severity: warning, scope: cluster}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackuphiddenchange
+            summary: 'Backups of {{ $value }} VolumeExports may lack changes'
+            description: >-
+              The VolumeExports have status.hiddenChanges. If that lists a CSI driver, other namespaces still use
+              its changed block tracking, until you set the storage trait changed-block-tracking to "false".
         - alert: DecantBackupAmbiguous
           expr: >-
             max(decant_controller_affected_objects{problem="backup_ambiguous"}) > 0

@@ -130,11 +130,20 @@ spec:
   matchConditions:
     - name: the-controller
       expression: request.userInfo.username == "system:serviceaccount:decant-system:decant-controller"
+  variables:
+    # Each CSI driver chooses its own audience. This account has no permission that the controller could gain from.
+    - name: isForSnapshotMetadata
+      expression: request.namespace == "decant-system" && request.name == "decant-snapshot-metadata"
   validations:
     - expression: >-
+        variables.isForSnapshotMetadata ||
         object.spec.audiences.size() == 1 && object.spec.expirationSeconds <= 3600 && object.spec.audiences.all(a,
         a.matches("^(sts[.]amazonaws[.]com|//iam[.]googleapis[.]com/.+|[^/]+[.]svc[.]id[.]goog)$"))
       message: decant-controller asks for tokens only for the token services of object stores, and for an hour at most
+      reason: Forbidden
+    - expression: >-
+        !variables.isForSnapshotMetadata || object.spec.audiences.size() == 1 && object.spec.expirationSeconds <= 600
+      message: a token for a snapshot metadata service has one audience, and lasts ten minutes at most
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

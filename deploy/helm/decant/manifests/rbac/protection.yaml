@@ -56,7 +56,8 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [list]
-  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed. patch: those of a held snapshot have no owner.
+  # A VolumeSnapshot of each claim. delete: those of a snapshot that has failed. patch: those of a held snapshot have no owner,
+  # and the StorageClass test gets the changed blocks in an annotation.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list, watch, create, patch, delete]
@@ -110,6 +111,13 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list]
+  # Changed block tracking: where a driver's service is, and whether the API server would accept the token that is meant for it.
+  - apiGroups: [cbt.storage.k8s.io]
+    resources: [snapshotmetadataservices]
+    verbs: [get]
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -120,6 +128,69 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: decant-protection
+subjects:
+  - kind: ServiceAccount
+    name: decant-controller
+    namespace: decant-system
+---
+# The identity under which the controller asks CSI drivers for changed blocks. No pod runs as it. See
+# deploy/docs/reference/changed-block-tracking.md.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: decant-snapshot-metadata
+  namespace: decant-system
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-snapshot-metadata
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+rules:
+  # The sidecar external-snapshot-metadata requires this of its callers.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-snapshot-metadata
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-snapshot-metadata
+subjects:
+  - kind: ServiceAccount
+    name: decant-snapshot-metadata
+    namespace: decant-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: decant-snapshot-metadata-tokens
+  namespace: decant-system
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+rules:
+  # The policy decant-logins limits these tokens to one audience and ten minutes.
+  - apiGroups: [""]
+    resources: [serviceaccounts/token]
+    resourceNames: [decant-snapshot-metadata]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: decant-snapshot-metadata-tokens
+  namespace: decant-system
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: decant-snapshot-metadata-tokens
 subjects:
   - kind: ServiceAccount
     name: decant-controller

@@ -386,6 +386,11 @@ spec:
                   type: string
                   maxLength: 253
                   description: Name of the Secret with the token.
+                listedFiles:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  description: Number of files and directories listed so far, while a download is being prepared.
                 ttlExpirationTime:
                   type: string
                   format: date-time
@@ -395,6 +400,11 @@ spec:
                   description: Progress of the transfer to the destination.
                   properties:
                     progress: {type: string, maxLength: 8, description: "Percentage of the volume that is stored, such as 47%."}
+                    listedFiles: &listed
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      description: Number of files and directories listed so far. A volume's files are listed before any of them is stored.
                     storedBytes: {type: integer, format: int64, minimum: 0, description: Number of bytes stored at the destination.}
                     resumedBytes:
                       type: integer
@@ -454,6 +464,16 @@ spec:
                       description: >-
                         Losses that were not accepted, such as HooksNotAllowed. If there are any, the backup is
                         degraded: you can restore it, but it does not count as protection or replace a good backup.
+                    reads:
+                      type: object
+                      description: How much of the stored volumes of a WorkloadSnapshot had to be read.
+                      properties:
+                        readBytes: &readBytes {type: integer, format: int64, minimum: 0, description: Size of the data that was not known to be unchanged.}
+                        skippedBytes: &skippedBytes {type: integer, format: int64, minimum: 0, description: Size of the data that was known to be unchanged.}
+                        readFiles: &readFiles {type: integer, format: int64, minimum: 0, description: Number of regular files that were read.}
+                        skippedFiles: &skippedFiles {type: integer, format: int64, minimum: 0, description: Number of regular files that were not opened.}
+                        fullReadReason: &fullRead {type: string, maxLength: 768, description: Why an incremental backup has read all of a volume.}
+                        trackingError: &tracking {type: string, maxLength: 768, description: Why changed block tracking was not used although the storage supports it.}
                     volumes:
                       type: array
                       maxItems: 256
@@ -471,7 +491,20 @@ spec:
                             format: int64
                             minimum: 0
                             description: Part of storedBytes that an earlier attempt had sent.
+                          listedFiles: *listed
                           verifiedBytes: *verified
+                          reads:
+                            type: object
+                            description: How much of the volume had to be read. Set once it is stored.
+                            properties:
+                              readBytes: *readBytes
+                              skippedBytes: *skippedBytes
+                              readFiles: *readFiles
+                              skippedFiles: *skippedFiles
+                              fullReadReason: *fullRead
+                              trackingError: *tracking
+                              foundHiddenChange: {type: boolean, description: True if data that seemed unchanged had changed.}
+                              driver: &driver {type: string, maxLength: 63, description: The CSI driver that did not report the change. Not set for files.}
                           size: {type: integer, format: int64, minimum: 0, description: Size of the disk or tar in bytes.}
                           neededBytes: {type: integer, format: int64, minimum: 0, description: Space that the restored files take in blocks of 4 KiB.}
                           neededInodes: {type: integer, format: int64, minimum: 0, description: Number of inodes that the restored files take.}
@@ -489,6 +522,32 @@ spec:
                             type: string
                             maxLength: 640
                             description: Why the volume could not be read. If this is set, the backup does not contain the volume.
+                lastReads:
+                  type: object
+                  description: How much the schedule's last backup had to read.
+                  properties:
+                    backup: {type: string, maxLength: 253, description: Name of the backup.}
+                    readBytes: *readBytes
+                    skippedBytes: *skippedBytes
+                    readFiles: *readFiles
+                    skippedFiles: *skippedFiles
+                    fullReadReason: *fullRead
+                    trackingError: *tracking
+                hiddenChanges:
+                  type: array
+                  maxItems: 64
+                  description: >-
+                    Changes that a backup has found in data that seemed unchanged. Earlier backups of its chain may
+                    lack changes. No backup in this namespace uses the changed block tracking of a listed driver.
+                    To clear the list, set the annotation protection.decant.dev/acknowledge-hidden-change to the last
+                    backup in it.
+                  items:
+                    type: object
+                    required: [backup, volume]
+                    properties:
+                      backup: {type: string, maxLength: 253, description: The backup that has found the change. It is correct.}
+                      volume: {type: string, maxLength: 253, description: Name of the PVC.}
+                      driver: *driver
                 lastBackupTime:
                   type: string
                   format: date-time

@@ -354,6 +354,12 @@ spec:
                     uid: {type: string, maxLength: 64, description: UID of the schedule.}
                     number: {type: integer, format: int64, minimum: 1, description: Sequence number. Later snapshots have higher numbers.}
                     request: {type: string, maxLength: 253, description: The backupRequest for which the snapshot was taken.}
+                keptForExport:
+                  type: string
+                  maxLength: 253
+                  description: >-
+                    Set if the schedule would have deleted this snapshot, but the VolumeExport with this name needs it
+                    to find the changed blocks for its next backup.
                 stopped: {type: boolean, description: The snapshot has stopped workloads and has yet to start them.}
                 startWarning: {type: string, maxLength: 1024, description: Why the stopped pods may fail to start again.}
                 live:
@@ -503,6 +509,7 @@ spec:
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
                       volumeName: {type: string, maxLength: 253, description: "In an undo snapshot, the PV that contains the data."}
+                      sourceID: {type: string, maxLength: 129, description: "The UIDs of the PVC and its PV. A backup skips unchanged data only if its base has the same ones."}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the PVC's VolumeSnapshot.}
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
