@@ -81,13 +81,14 @@ static bool is_index_of_backup(const struct backups_members *m, const struct dc_
                                const json_t *volume)
 {
     const char *object = dc_json_text_or_empty(volume, "object");
-    dc_autofree char *index = get_index_name(volume);
+    dc_autofree char *name = get_index_name(volume);
+    const struct dc_listed_object *index = dc_directory_find(b->objects, name);
 
     if (!m->has_unverified_index)
         return true;
     return !m->chain.store->settings->oldest_versions && !dc_chain_is_index(object) &&
            m->index->n_objects == 1 && strcmp(object, m->index->objects[0].reference) == 0 &&
-           dc_json_int(json_object_get(b->objects, index), "modified") <= b->stored_s;
+           index && index->modified_s <= b->stored_s;
 }
 
 /* Leaves m->table NULL if there is no table for this index. */
