@@ -414,7 +414,8 @@ static struct dc_backup make_backup(enum history history, char (*names)[NAME_SIZ
 {
     const bool has_two_owners = history == FOREIGN_PUSHES_OF_THE_SAME_SOURCE;
     const bool is_foreign = has_two_owners && day % 2 == 0;
-    const char *name = format_name(is_foreign ? "web" : "db", day, names[day]);
+    /* The names of pushes count as dated only from the year 2000. */
+    const char *name = format_name(is_foreign ? "web" : "db", 31 * 365 + day, names[day]);
     const char *volume = history == A_NEW_VOLUME_EACH_DAY ? name : "disk";
     const bool is_pushed =
         history == ONE_SOURCE || history == A_NEW_SOURCE_EACH_DAY || has_two_owners;
