@@ -2,7 +2,7 @@
 /*
  * catalogue/groups.c - stores the groups as a map from a key to an array of positions. A key
  * is the group's kind, followed by "VOLUME", "VOLUME/SOURCE" or "/SCHEDULE". "VOLUME/" has the
- * backups that record no source. A volume's group is also divided by the backups' names: its key
+ * backups that record no source. A volume's group is also divided by backup name: its key
  * is followed by "\n=PREFIX" for the text before a date, or by "\n" for names without a date.
  */
 #include "catalogue/groups.h"
@@ -125,7 +125,7 @@ struct dc_group dc_group_of_volume(const struct dc_catalogue *c, enum dc_group_k
     if (!source[0] || json_object_get(c->groups, make_key(kind, volume, "", key)))
         source = NULL;
     (void)make_key(kind, volume, source, key);
-    /* Pushes named web-DATE and db-DATE are of different disks. An undated one may be of either. */
+    /* Pushes named web-DATE and db-DATE are of different disks. Undated ones match both. */
     if (date_at < 0 || json_object_get(c->groups, make_name_key(key, "", -1, name_key)))
         return find_group(c, key);
     return find_group(c, make_name_key(key, b->name, date_at, name_key));

@@ -153,7 +153,7 @@ static bool may_be_latest(const void *arg, const struct dc_backup *b)
 }
 
 /*
- * Returns when a backup that has been read began, or 0 if that is unknown. The volumes of a push
+ * Returns when a backup that has been read began, or 0 if unknown. The volumes of a push
  * may be days apart, and other backups may build on the earliest.
  */
 static int64_t get_start_time(const struct dc_backup *b)
@@ -179,7 +179,7 @@ int dc_catalogue_read_latest(struct dc_catalogue *c, const char *schedule, struc
 {
     struct latest_search s = {schedule, INT64_MAX};
 
-    /* Sorting may put a backup last that began earlier, so the search has to go further back. */
+    /* Sorting may put a backup last that began earlier, so the search goes further back. */
     for (struct dc_backup *last; (last = find_last_finished(c, schedule));) {
         /* Pushes have a marker for each volume, and the oldest ones only show their bases. */
         const enum depth depth = last->is_pushed || !schedule[0] ? EVERYTHING : MARKERS;
