@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * perf/confinement/tree.c - read a directory as a tar file and throw it away: tree_bench auto|off pack|read DIRECTORY.
- * pack is what a clone does, and read what an export does. Prints the seconds.
+ * perf/confinement/tree.c - read a directory as a tar file and throw it away: tree_bench
+ * auto|off pack|read DIRECTORY. pack is what a clone does, and read what an export does. Prints
+ * the seconds.
  */
 #include <stdio.h>
 #include <stdlib.h>

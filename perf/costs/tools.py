@@ -23,7 +23,7 @@ class Tool(abc.ABC):
     @contextlib.contextmanager
     def open_volume(self) -> Iterator[Path]:
         root = self.meter.directory / "volume"
-        with attach(self.image) if self.is_disk else mount(self.image, root) as device:
+        with attach(self.image) if self.is_disk else mount(self.image, root, "rw") as device:
             yield device if self.is_disk else root
 
     def forget_backups(self) -> None:

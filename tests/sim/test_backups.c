@@ -159,7 +159,10 @@ static void describe_push(Decant__V1alpha1__ExportStatus *status)
         status->queue = &push.queue;
 }
 
-/* Returns the VolumeExport of a snapshot whose push is in this phase. A later snapshot is ready. */
+/*
+ * Returns the VolumeExport of a snapshot whose push is in this phase. A later snapshot is
+ * ready.
+ */
 static const json_t *begin_push(Decant__V1alpha1__ExportPhase phase)
 {
     memset(&push, 0, sizeof push);

@@ -25,7 +25,7 @@ struct member {
     uint64_t name : 45; /* Offset of the base name in `names`. */
     uint64_t head : 16; /* Header size in 512-byte blocks. */
     uint64_t is_regular : 1;
-    uint64_t is_plain : 1; /* A regular file without attributes. */
+    uint64_t is_plain : 1; /* This version has no attributes. */
     /* It was not opened. Its sizes and fingerprint come from a hint, and its map is unknown. */
     uint64_t is_hinted : 1;
     /* Index of the parent directory, which comes earlier. The root is its own parent. */

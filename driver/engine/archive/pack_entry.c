@@ -168,7 +168,7 @@ static void record_omitted_flags(struct archive_entry *e, int dir, const char *n
 {
     struct statx x;
 
-    if (!left || statx(dir, name, AT_SYMLINK_NOFOLLOW, 0, &x) != 0)
+    if (!left || statx(dir, name ? name : "", AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH, 0, &x) != 0)
         return;
     if (x.stx_attributes & STATX_ATTR_IMMUTABLE)
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, "immutable", archive_entry_pathname(e));

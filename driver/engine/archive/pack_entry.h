@@ -23,7 +23,8 @@ void pack_stat(struct archive_entry *e, const struct stat *st);
 
 /*
  * Adds the extended attributes and ACLs. Call this after pack_stat(). Those that cannot be
- * preserved are recorded in `left`, which may be NULL.
+ * preserved are recorded in `left`, which may be NULL. `dir` and `name` are as for
+ * attribute_read().
  */
 int pack_attributes(struct archive_entry *e, int dir, const char *name,
                     struct dc_left_out *left, struct dc_err *err);

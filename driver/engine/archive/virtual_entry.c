@@ -32,7 +32,8 @@ int tar_entry_open(const struct tar_entry_spec *spec, struct tar_entry *ret, str
     pack_stat(e, &ret->stat);
     ret->is_plain = spec->is_plain || read_ahead_is_plain(spec->ahead, spec->path, &ret->stat);
     if (!ret->is_plain &&
-        pack_attributes(e, spec->dir, spec->name, spec->link ? NULL : spec->left, err) != 0)
+        pack_attributes(e, ret->fd >= 0 ? ret->fd : spec->dir, ret->fd >= 0 ? NULL : spec->name,
+                        spec->link ? NULL : spec->left, err) != 0)
         return -1;
     if (spec->link) {
         archive_entry_set_hardlink(e, spec->link);

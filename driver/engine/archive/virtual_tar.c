@@ -5,6 +5,7 @@
 #include "archive/virtual_tar.h"
 
 #include <archive_entry.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdatomic.h>
@@ -345,11 +346,18 @@ static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *re
 
     if (dc_tar_cursor_get(c, i, &f, err) != 0)
         return -1;
+    struct stat now;
+    if (fstatat(f.dir, f.name, &now, AT_SYMLINK_NOFOLLOW) != 0) {
+        (void)dc_fail(err, DC_REMOTE, errno, "stat it");
+        return add_path_to_error(f.path, err);
+    }
     const struct tar_entry_spec spec = {.dir = f.dir,
                                         .name = f.name,
                                         .path = f.path,
                                         .link = f.link,
-                                        .is_plain = c->member.is_plain};
+                                        .stat = &now,
+                                        .is_plain = c->member.is_plain &&
+                                                    dc_tar_cursor_is_as_listed(c, &now)};
     if (tar_entry_open(&spec, ret, err) != 0 ||
         check_version(&c->member, &ret->stat, err) != 0 || write_header(c, ret, err) != 0)
         return add_path_to_error(f.path, err);

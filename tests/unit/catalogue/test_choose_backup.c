@@ -12,7 +12,9 @@
 #include "catalogue/choose_backup.h"
 
 #define DAY(n) "db-1970010" #n "-000000"
-/* The backups p, q and r are of the days 2, 3 and 4. Each maps its volumes to their lineages. */
+/*
+ * The backups p, q and r are of the days 2, 3 and 4. Each maps its volumes to their lineages.
+ */
 #define BACKUP(key, n) \
     "b." #key "={'name':'" DAY(n) "','owner':'e','v':{'data':'line=a','logs':'line=l'}} "
 #define BUCKET          "url=s3://b/ " BACKUP(p, 2) BACKUP(q, 3) BACKUP(r, 4)
@@ -139,7 +141,9 @@ static void release_backups(struct dc_catalogue *c)
     }
 }
 
-/* Returns "CHOSEN of LATEST" as days, "empty", "error", or "waits" if the message has `says`. */
+/*
+ * Returns "CHOSEN of LATEST" as days, "empty", "error", or "waits" if the message has `says`.
+ */
 static void choose(struct scene *s)
 {
     facts = s->objects;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_pushed_disks.c - which pushed backups are of the same disk, and which of them are kept. */
+/*
+ * test_pushed_disks.c - which pushed backups are of the same disk, and which of them are kept.
+ */
 #include "lib/scene.h"
 #include "lib/test.h"
 

@@ -25,7 +25,10 @@ static char *get_text(const struct bucket *b, const char *key, const char *other
     return (char *)(uintptr_t)bucket_get(b, key, otherwise);
 }
 
-/* The settings release, tested, damage, suspect, continues and bytes describe the backup `known`. */
+/*
+ * The settings release, tested, damage, suspect, continues and bytes describe the backup
+ * `known`.
+ */
 static int call_agent(struct bucket *b, ProtobufCBinaryData cache, bool deletes, response *ret,
                       struct dc_err *err)
 {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_failing_volumes.c - when a volume pauses, and when a backup goes on without it. */
+/*
+ * test_exports_failing_volumes.c - when a volume pauses, and when a backup goes on without it.
+ */
 #include "lib/scene.h"
 #include "lib/test.h"
 

@@ -9,7 +9,9 @@
 #include "node/jobs/call_slots.h"
 #include "node/jobs/run_queue.h"
 
-/* A StartFill of generation 1 whose volume has the fill's name. A name with "push" is a push. */
+/*
+ * A StartFill of generation 1 whose volume has the fill's name. A name with "push" is a push.
+ */
 static void admit(struct dc_table *t, const char *fill, enum dc_admit answer)
 {
     struct dc_journal_record r = {.generation = 1, .driver = "d"};
@@ -109,7 +111,10 @@ TEST(jobs_run_in_the_order_of_queueing)
     dc_table_free(t);
 }
 
-/* A namespace with one fill does not wait for all those of another one; within one they keep their order. */
+/*
+ * A namespace with one fill does not wait for all those of another one; within one they keep
+ * their order.
+ */
 TEST(namespaces_take_turns)
 {
     static const char *const come[] = {"a/1", "a/2", "a/3", "a/4", "b/1", "b/2", "c/1"};

@@ -233,7 +233,8 @@ TEST_WITH(a_listing_reports_its_progress, set_up, tear_down)
             .stopped = is_never_stopped, .on_listed = record_listed_files, .arg = &reports};
         struct dc_export_disk d;
 
-        assert_int_equal(dc_export_disk_open(volume, openers[i], &counting, &d, &(struct dc_err){0}), 0);
+        assert_int_equal(
+            dc_export_disk_open(volume, openers[i], &counting, &d, &(struct dc_err){0}), 0);
         assert_int_equal(reports.first, 1);
         assert_int_equal(reports.last, 7);
         dc_export_disk_close(&d);
