@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(archive CONVERSION
-    SOURCES access.c ceph_fuse.c deferred_dir_meta.c delegated_meta.c entry_cache.c entry_metadata.c
+    SOURCES access.c ceph_fuse.c deferred_dir_meta.c delegated_meta.c dir_scout.c dir_trail.c entry_cache.c entry_metadata.c
         entry_path.c entry_reader.c file_content.c file_readback.c file_record.c hard_links.c
         listing_progress.c
         list_entries.c member_list.c member_read_ahead.c member_scan.c meta_place.c mounted_data.c omitted_items.c

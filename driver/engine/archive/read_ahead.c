@@ -16,7 +16,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "archive/entry_path.h"
+#include "archive/dir_trail.h"
 #include "archive/plain_files.h"
 #include "base/system/file_system.h"
 #include "base/system/thread.h"
@@ -32,7 +32,8 @@
 #define SAMPLE_DISTANCE 16u
 
 struct read_ahead {
-    struct tree root;
+    int root;
+    dev_t dev;
     enum read_ahead_mode mode;
     unsigned fs_traits;
     struct dc_threads threads;
@@ -79,18 +80,14 @@ static bool load_contents(const struct read_ahead *r, int dir, const char *name,
 }
 
 /* Returns false if the file was, or may have been, missing from the caches. */
-static bool load_file(const struct read_ahead *r, struct tree *t, const char *path)
+static bool load_file(const struct read_ahead *r, struct dir_trail *t, const char *path)
 {
-    struct dc_err ignored = {0};
-    char clean[PATH_MAX];
-    const char *name = NULL;
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    const int dir = dir_trail_open(t, path, slash ? (size_t)(slash - path) : strlen(path));
     struct stat st;
-    int dir = -1;
 
     /* The reader may leave out what is mounted in the tree. */
-    if (entry_path_clean(path, clean, &ignored) != 0 ||
-        tree_find_parent(t, clean, &dir, &name, &ignored) != 0 ||
-        fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || st.st_dev != t->dev)
+    if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || st.st_dev != r->dev)
         return false;
     if (S_ISDIR(st.st_mode))
         load_directory(dir, name);
@@ -126,7 +123,7 @@ static bool take_path(struct read_ahead *r, enum outcome previous, char ret[PATH
 static void run_thread(void *arg, unsigned index)
 {
     struct read_ahead *r = arg;
-    struct tree t = r->root;
+    struct dir_trail t = {.root = r->root};
     char path[PATH_MAX];
 
     (void)index;
@@ -137,8 +134,7 @@ static void run_thread(void *arg, unsigned index)
         if (dc_clock_ns() - start_ns > SLOW_NS)
             outcome = OUTCOME_WAITED;
     }
-    t.root = -1; /* It is borrowed. */
-    tree_close(&t);
+    dir_trail_done(&t);
 }
 
 /* --- The reader's side --- */
@@ -149,8 +145,8 @@ struct read_ahead *read_ahead_new(const struct tree *root, enum read_ahead_mode 
 
     if (!r)
         return NULL;
-    r->root = (struct tree){
-        .root = root->root, .dev = root->dev, .crosses_mounts = true, .cached_dir = -1};
+    r->root = root->root;
+    r->dev = root->dev;
     r->mode = mode;
     r->fs_traits = dc_fs_get_traits(root->root);
     r->threads = (struct dc_threads){.run = run_thread, .arg = r};

@@ -19,7 +19,7 @@
 #define READ_AHEAD_FILES 128u
 /* The kernel's own read-ahead serves the rest of a larger file. */
 #define READ_AHEAD_FILE_BYTES (256 * DC_KIB)
-/* Each has at most three descriptors open. */
+/* Each has at most five descriptors open. */
 #define READ_AHEAD_THREADS 8u
 
 enum read_ahead_mode {

@@ -208,8 +208,7 @@ void tree_close(struct tree *t)
     t->root = -1;
 }
 
-/* Reports why a path could not be resolved. */
-static int fail_path_lookup(int sys, struct dc_err *err)
+int tree_fail_lookup(int sys, struct dc_err *err)
 {
     if (sys == ENOTDIR || sys == ELOOP)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -271,7 +270,7 @@ static int open_components(struct tree *t, const char *path, bool make, int *ret
         errno = sys;
     }
     if (at < 0)
-        return fail_path_lookup(errno, err);
+        return tree_fail_lookup(errno, err);
     *ret = dc_steal_fd(&at);
     return 0;
 }
@@ -297,7 +296,7 @@ static int resolve_directory(struct tree *t, const char *path, bool make, int *r
         t->no_openat2 = errno == ENOSYS || errno == EPERM;
         /* EAGAIN means a concurrent rename, so fall back to the manual walk. */
         if (!t->no_openat2 && errno != EAGAIN && !(errno == ENOENT && make))
-            return fail_path_lookup(errno, err);
+            return tree_fail_lookup(errno, err);
     }
     return open_components(t, path, make, ret, err);
 }

@@ -41,6 +41,8 @@ struct tree {
 /* Map an errno to an error kind, for a target tree and for a source tree respectively. */
 enum dc_err_kind tree_target_error_kind(int sys);
 enum dc_err_kind tree_source_error_kind(int sys);
+/* Reports why a path could not be resolved. Returns -1. */
+int tree_fail_lookup(int sys, struct dc_err *err);
 /* Converts DC_TARGET_DENIED to DC_DENIED, for a tree that is being read. Returns -1. */
 int tree_convert_to_source_error(struct dc_err *err);
 /*

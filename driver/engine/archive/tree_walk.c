@@ -18,15 +18,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archive/dir_scout.h"
 #include "archive/entry_path.h"
 #include "archive/listing_progress.h"
 #include "archive/sorter.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 /* Each holds a descriptor and a readdir(3) buffer. */
-#define OPEN_LEVELS 64
+#define OPEN_LEVELS 32
 /* With SORTER_RUNS_MAX, this allows a directory 30 million names of 255 bytes. */
 #define SORT_BYTES (8 * DC_MIB)
 /* For a tree that is in use. Reopening a directory replaces a stale NFS handle. */
@@ -50,6 +52,8 @@ struct walk {
     struct spool_window window;
     char window_bytes[16 * WALK_NAME_SIZE];
     struct read_ahead *ahead;
+    struct dir_scout *scout;
+    uint64_t entered_ns; /* When the walk began to open a directory, until it has its names. */
     struct listing_progress progress;
     struct sorter sorter;
     char last_sorted_name[WALK_NAME_SIZE];
@@ -185,6 +189,7 @@ static bool is_tolerated(const struct walk *w, const struct dc_err *err)
 
 static int enter_directory(struct walk *w, const struct walk_entry *e, struct dc_err *err)
 {
+    w->entered_ns = dc_clock_ns();
     for (unsigned attempt = 1; open_level(w, e, err) != 0; attempt++) {
         if (attempt == LISTING_ATTEMPTS || !is_tolerated(w, err))
             return -1;
@@ -251,6 +256,9 @@ static int announce_names(struct walk *w, struct level *l, struct dc_err *err)
         announce_name(w, name);
     }
     l->is_fetched = !name;
+    if (w->entered_ns > 0)
+        dir_scout_follow(w->scout, dc_clock_ns() - w->entered_ns);
+    w->entered_ns = 0;
     read_ahead_flush(w->ahead);
     return 0;
 }
@@ -399,7 +407,10 @@ int tree_walk(const struct walk_spec *spec, struct dc_err *err)
         .runs = spool_in_spill_dir(spec->spill_dir)};
     w->path[0] = '.';
     w->ahead = read_ahead_new(&w->root, spec->reads_ahead);
+    if (w->ahead)
+        w->scout = dir_scout_new(&w->root, spec->sorted_names != NULL);
     const int rc = visit_all(w, err);
+    dir_scout_free_at(&w->scout);
     read_ahead_free_at(&w->ahead);
     listing_progress_report(&w->progress);
     if (rc != 0 && err->kind != DC_CANCELLED)

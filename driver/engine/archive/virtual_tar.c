@@ -12,11 +12,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/dir_trail.h"
 #include "archive/entry_cache.h"
 #include "archive/entry_path.h"
 #include "archive/member_read_ahead.h"
@@ -36,8 +38,6 @@
 
 struct dc_tar_file {
     struct tree root; /* Never modified after opening. */
-    /* Borrows `root`, but also enters the bind mounts that the list contains. */
-    struct tree listed;
     struct member_list list;
     struct dc_left_out left;
     unsigned fs_traits;
@@ -84,9 +84,7 @@ int dc_tar_file_open_with_hints(const char *directory, const char *spill_dir,
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (tree_open(directory, &t->root, err) != 0)
         return tree_convert_to_source_error(err);
-    t->listed = t->root;
-    t->listed.crosses_mounts = true;
-    member_read_ahead_init(&t->reading->ahead, &t->listed, &t->list);
+    member_read_ahead_init(&t->reading->ahead, &t->root, &t->list);
     t->fs_traits = dc_fs_get_traits(t->root.root);
     if (member_scan_tree(&t->root, hints, watch, &t->list, &t->left, err) != 0)
         return -1;
@@ -199,7 +197,8 @@ struct dc_tar_cursor {
     struct member_reader reader;
     struct member member;
     struct pax_writer writer; /* Only dc_tar_file_read() uses it. */
-    int dir;
+    struct dir_trail trail;
+    int dir; /* Borrowed from the trail, or -1. */
     uint32_t dir_member;
     size_t dir_len;      /* 0 if there is no current directory. */
     char path[PATH_MAX]; /* Starts with the directory's path. */
@@ -213,7 +212,8 @@ int dc_tar_cursor_new(const struct dc_tar_file *t, struct dc_tar_cursor **ret,
 
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
-    *c = (struct dc_tar_cursor){.tar = t, .reader.list = &t->list, .dir = -1};
+    *c = (struct dc_tar_cursor){
+        .tar = t, .reader.list = &t->list, .trail.root = t->root.root, .dir = -1};
     *ret = c;
     return 0;
 }
@@ -223,7 +223,7 @@ void dc_tar_cursor_free(struct dc_tar_cursor *c)
     if (!c)
         return;
     pax_writer_done(&c->writer);
-    dc_close_at(&c->dir);
+    dir_trail_done(&c->trail);
     free(c);
 }
 
@@ -238,7 +238,7 @@ static int change_directory(struct dc_tar_cursor *c, uint32_t member, struct dc_
 {
     if (c->dir_len > 0 && c->dir_member == member)
         return 0;
-    dc_close_at(&c->dir);
+    c->dir = -1;
     c->dir_len = 0;
     if (member_reader_get_path(&c->reader, member, c->path, err) != 0)
         return -1;
@@ -278,11 +278,13 @@ static int open_directory(struct dc_tar_cursor *c, struct dc_err *err)
 {
     char path[PATH_MAX];
 
-    memcpy(path, c->path, c->dir_len);
-    path[c->dir_len] = '\0';
-    if (tree_open_source_dir(&c->tar->listed, path, &c->dir, err) == 0)
+    c->dir = dir_trail_open(&c->trail, c->path, c->dir_len);
+    if (c->dir >= 0)
         return 0;
+    (void)tree_fail_lookup(errno, err);
+    (void)tree_convert_to_source_error(err);
     (void)tree_mark_read_error(err);
+    (void)snprintf(path, sizeof path, "%.*s", (int)c->dir_len, c->path);
     return add_path_to_error(path, err);
 }
 
@@ -414,8 +416,6 @@ static int read_range(const struct dc_tar_file *t, uint64_t off, void *to, size_
         off += n;
         len -= n;
     }
-    /* A directory that stayed open would hide that it has been replaced. */
-    dc_close_at(&c->dir);
     dc_tar_cursor_free(atomic_exchange(&t->reading->idle_cursor, c));
     memset(at, 0, len);
     return rc;

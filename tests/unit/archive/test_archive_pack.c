@@ -370,22 +370,33 @@ int __wrap_pax_header_write(struct pax_writer *w, struct archive_entry *e,
 static const char many_names[] =
     "user.a\0user.b\0user.c\0user.d\0user.e\0user.f\0user.g\0user.h";
 
-ssize_t __real_llistxattr(const char *path, char *names, size_t size);
-ssize_t __wrap_llistxattr(const char *path, char *names, size_t size);
-ssize_t __wrap_llistxattr(const char *path, char *names, size_t size)
+static bool is_heavy(int fd)
 {
-    if (!strstr(path, "/heavy"))
-        return __real_llistxattr(path, names, size);
+    char link[32], path[PATH_MAX] = "";
+
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/heavy");
+}
+
+ssize_t __real_flistxattr(int fd, char *names, size_t size);
+ssize_t __wrap_flistxattr(int fd, char *names, size_t size);
+ssize_t __wrap_flistxattr(int fd, char *names, size_t size)
+{
+    if (!is_heavy(fd))
+        return __real_flistxattr(fd, names, size);
+    errno = ERANGE;
+    if (size < sizeof many_names)
+        return -1;
     memcpy(names, many_names, sizeof many_names);
     return sizeof many_names;
 }
 
-ssize_t __real_lgetxattr(const char *path, const char *name, void *value, size_t size);
-ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size);
-ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size)
+ssize_t __real_fgetxattr(int fd, const char *name, void *value, size_t size);
+ssize_t __wrap_fgetxattr(int fd, const char *name, void *value, size_t size);
+ssize_t __wrap_fgetxattr(int fd, const char *name, void *value, size_t size)
 {
-    if (!strstr(path, "/heavy"))
-        return __real_lgetxattr(path, name, value, size);
+    if (!is_heavy(fd))
+        return __real_fgetxattr(fd, name, value, size);
     errno = ERANGE;
     if (size < XATTR_SIZE_MAX)
         return -1;

@@ -11,6 +11,8 @@
 #include <sys/xattr.h>
 #include <time.h>
 
+#include "archive/dir_scout.h"
+#include "archive/dir_trail.h"
 #include "archive/pack.h"
 #include "archive/plain_files.h"
 #include "archive/tree_walk.h"
@@ -34,7 +36,7 @@ static unsigned batches, single_requests;
 
 __typeof__(openat) __real_openat, __wrap_openat;
 __typeof__(posix_fadvise) __wrap_posix_fadvise;
-__typeof__(getdents64) __wrap_getdents64;
+__typeof__(getdents64) __real_getdents64, __wrap_getdents64;
 __typeof__(preadv2) __real_preadv2, __wrap_preadv2;
 __typeof__(dc_clock_ns) __wrap_dc_clock_ns;
 
@@ -54,9 +56,8 @@ int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
 
 ssize_t __wrap_getdents64(int fd, void *to, size_t len)
 {
-    (void)fd, (void)to, (void)len;
     directories_read++;
-    return 0;
+    return __real_getdents64(fd, to, len);
 }
 
 ssize_t __wrap_preadv2(int fd, const struct iovec *to, int n, off_t at, int flags)
@@ -132,6 +133,58 @@ static void load_files(enum read_ahead_mode mode, const char *const *paths)
     read_ahead_add(r, ".");
     read_ahead_flush(r);
     await_count(&directories_read, 1);
+}
+
+/* --- Directories --- */
+
+static void check_trail(struct dir_trail *t, const char *path)
+{
+    struct stat got, wanted;
+
+    assert_int_equal(fstat(dir_trail_open(t, path, strlen(path)), &got), 0);
+    assert_int_equal(fstatat(root.root, path, &wanted, 0), 0);
+    assert_int_equal(got.st_ino, wanted.st_ino);
+}
+
+TEST_WITH(a_trail_finds_any_directory_from_any_other, set_up, tear_down)
+{
+    static const char *const paths[] = {"./a",         "./ab",          "./a/b",
+                                        "./a/b/c",     "./a/b/c/d",     "./a/b/c/d/e",
+                                        "./a/b/c/d/f", "./a/b/c/d/e/f", "."};
+    static const char *const refused[] = {"./link", "./link/b", "./a/..", "/", "..", "./a/x"};
+    DC_AUTO(dir_trail_done) struct dir_trail t = {.root = root.root};
+
+    for (size_t i = 0; i + 1 < DC_LEN(paths); i++)
+        assert_int_equal(mkdirat(root.root, paths[i], 0700), 0);
+    assert_int_equal(symlinkat("a", root.root, "link"), 0);
+    for (size_t i = 0; i < DC_LEN(paths) * DC_LEN(paths); i++) {
+        const char *bad = refused[i % DC_LEN(refused)];
+
+        check_trail(&t, paths[i / DC_LEN(paths)]);
+        check_trail(&t, paths[i % DC_LEN(paths)]);
+        assert_int_equal(dir_trail_open(&t, bad, strlen(bad)), -1);
+    }
+}
+
+TEST_WITH(the_scout_starts_on_slow_storage_and_keeps_its_lead, set_up, tear_down)
+{
+    enum { FAST = 10, SLOW = 3 };
+    struct dir_scout *s = dir_scout_new(&root, true);
+    char name[16];
+
+    for (unsigned i = 0; i < FILES; i++) {
+        (void)snprintf(name, sizeof name, i % 10 ? "%u/%u" : "%u", i / 10, i % 10);
+        assert_int_equal(mkdirat(root.root, name, 0700), 0);
+    }
+    for (unsigned i = 0; i < FAST; i++)
+        dir_scout_follow(s, 0);
+    assert_int_equal(directories_read, 0);
+    for (unsigned i = 0; i < SLOW; i++)
+        dir_scout_follow(s, DC_NS_PER_S);
+    await_count(&directories_read, FAST + SLOW + DIR_SCOUT_LEAD);
+    dir_scout_free_at(&s);
+    assert_int_equal(directories_read, FAST + SLOW + DIR_SCOUT_LEAD);
+    assert_int_equal(files_opened, 0);
 }
 
 /* --- Loading --- */

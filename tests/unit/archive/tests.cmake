@@ -14,7 +14,7 @@ endforeach()
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
 target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
 target_link_libraries(test_archive_pack PRIVATE decant_export)
-target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=llistxattr -Wl,--wrap=lgetxattr -Wl,--wrap=pax_header_write -Wl,--wrap=sparse_map_find)
+target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=flistxattr -Wl,--wrap=fgetxattr -Wl,--wrap=pax_header_write -Wl,--wrap=sparse_map_find)
 target_link_options(test_archive_sink PRIVATE -Wl,--wrap=syncfs)
 foreach(call calloc fchmod fchmodat fchownat fsetxattr fstatat fstatvfs ftruncate futimens linkat malloc
         mkdirat mknodat openat pthread_create pwrite realloc symlinkat syncfs unlinkat utimensat)
