@@ -102,9 +102,9 @@ struct dc_decision dc_plan_claim(const struct dc_observed *o,
     dc_plan_next(o, a);
     dc_stall_check(memory->stall, o, memory->transferred_bytes, a);
     decision.progress = a->report;
-    /* The report of DC_ACT_GIVE_UP_CACHE is stored on the cache PVC, and must not change. */
+    /* These two actions store their report, and later decisions depend on its reason. */
     if (memory->rejection && memory->rejected_action == a->kind &&
-        a->kind != DC_ACT_GIVE_UP_CACHE)
+        a->kind != DC_ACT_GIVE_UP_CACHE && a->kind != DC_ACT_RECORD_FAILED)
         report_rejection(o, memory->rejection, a);
     dc_plan_cache_eviction(memory->cache_trouble, o, a);
     return decision;

@@ -62,6 +62,14 @@ TEST(quota_timers_and_the_cache_are_part_of_the_plan)
     EXPECT(resolve, GIVE_UP_CACHE, o.shortage.lacks = DC_LACKS_QUOTA, o.cache.is_spare = true);
 }
 
+/* This reason is the only evidence that the PV has somebody's files, and must be retained. */
+TEST(a_failure_is_recorded_with_its_own_reason_after_a_rejection)
+{
+    EXPECT(failed, RECORD_FAILED, o.fill.reason = dc_err_reason(DC_NOT_EMPTY),
+           o.fill.retryable = false, REJECTED(RECORD_FAILED));
+    assert_string_equal(last.action.report.reason, "VolumeNotEmpty");
+}
+
 TEST(a_rejected_action_is_reported_and_retried)
 {
     const struct dc_report *report = &last.action.report;
