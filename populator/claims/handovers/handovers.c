@@ -134,7 +134,7 @@ bool dc_record_handover(struct dc_action_run *run)
     const size_t n = choose_recording_agents(run, agents);
 
     e->last.handover_failures =
-        run->step == DC_STEP_HANDOVER ? e->last.handover_failures + 1 : 0;
+        run->step == DC_STEP_HANDOVER ? (uint8_t)(e->last.handover_failures + 1) : 0;
     if (n == 0 || e->last.handover_failures >= TRIES) {
         if (answer && answer->err.kind != DC_UNSUPPORTED)
             dc_log_err(

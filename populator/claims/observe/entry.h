@@ -23,7 +23,7 @@ struct dc_last_action {
     /* A hash of the action's inputs. The next step runs only if they are unchanged. */
     uint64_t input_hash;
     bool discards, by_pod, without_volume; /* Copied from struct dc_action. */
-    unsigned handover_failures;            /* Consecutive failures to record the handover. */
+    uint8_t handover_failures;             /* Consecutive failures to record the handover. */
     enum dc_action_kind refused;           /* The last action that the API server rejected. */
     char *refusal;                         /* The error message of the rejected action. */
     char *rejected;          /* The node on which no volume could be provisioned. */

@@ -196,15 +196,16 @@ SCENE_TEST(a_proxys_volume_is_ours_only_on_evidence, PROXY, inspect_proxy);
 static void inspect_orphan(struct scene *s)
 {
     const struct dc_observer observer = {0};
-    struct dc_runtime_config config = *s->view->config;
-    struct dc_view view = *s->view;
+    const struct dc_runtime_config *original = s->view->config;
+    struct dc_runtime_config config = *original;
 
     config.release = json_object_get(s->objects, "uninstalling") != NULL;
-    view.config = &config;
-    view.wall_ms = INT64_C(1767225660000); /* 2026-01-01T00:01:00Z */
+    s->view->config = &config;
+    s->view->wall_ms = INT64_C(1767225660000); /* 2026-01-01T00:01:00Z */
     const struct dc_proxy_facts f =
-        dc_inspect_proxy(&view, &observer, scene_get(s, "proxy")).facts;
+        dc_inspect_proxy(s->view, &observer, scene_get(s, "proxy")).facts;
 
+    s->view->config = original;
     scene_add(s, true, "%dms", (int)f.age_ms);
     SCENE_FLAG(s, f, retains_volume);
     SCENE_FLAG(s, f, retains_private_storage);

@@ -149,6 +149,6 @@ TEST(every_marked_field_is_known)
         for (size_t m = 0; m < set->file[i]->n_message_type; m++)
             found += count_hidden(set->file[i]->message_type[m],
                                   strcmp(set->file[i]->package, "csi.v1") == 0);
-    assert_int_equal(found, 17 + 17); /* of csi.v1 without SnapshotMetadata, and our own */
+    assert_int_equal(found, 19 + 17); /* Those of csi.v1, and our own. */
     google__protobuf__file_descriptor_set__free_unpacked(set, NULL);
 }
