@@ -471,6 +471,8 @@ spec:
                         readBytes: &readBytes {type: integer, format: int64, minimum: 0, description: Size of the data that was not known to be unchanged.}
                         skippedBytes: &skippedBytes {type: integer, format: int64, minimum: 0, description: Size of the data that was known to be unchanged.}
                         readFiles: &readFiles {type: integer, format: int64, minimum: 0, description: Number of regular files that were read.}
+                        changedFiles: &changedFiles {type: integer, format: int64, minimum: 0, description: 'How many of `readFiles` are new or changed.'}
+                        recentFiles: &recentFiles {type: integer, format: int64, minimum: 0, description: 'How many of `readFiles` had changed too shortly before the previous backup for their timestamps to be trusted.'}
                         skippedFiles: &skippedFiles {type: integer, format: int64, minimum: 0, description: Number of regular files that were not opened.}
                         fullReadReason: &fullRead {type: string, maxLength: 768, description: Why an incremental backup has read all of a volume.}
                         trackingError: &tracking {type: string, maxLength: 768, description: Why changed block tracking was not used although the storage supports it.}
@@ -500,6 +502,8 @@ spec:
                               readBytes: *readBytes
                               skippedBytes: *skippedBytes
                               readFiles: *readFiles
+                              changedFiles: *changedFiles
+                              recentFiles: *recentFiles
                               skippedFiles: *skippedFiles
                               fullReadReason: *fullRead
                               trackingError: *tracking
@@ -530,6 +534,8 @@ spec:
                     readBytes: *readBytes
                     skippedBytes: *skippedBytes
                     readFiles: *readFiles
+                    changedFiles: *changedFiles
+                    recentFiles: *recentFiles
                     skippedFiles: *skippedFiles
                     fullReadReason: *fullRead
                     trackingError: *tracking

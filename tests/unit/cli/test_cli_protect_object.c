@@ -205,6 +205,18 @@ TEST(changing_one_hold_keeps_the_others)
     assert_string_equal(json_string_value(json_array_get(released, 0)), "b");
 }
 
+TEST(a_backup_that_has_skipped_nothing_says_why)
+{
+    dc_autojson json_t *exports =
+        json_pack("[{s{s{ss si si}}}]", "status", "lastReads", "backup", "b", "readBytes",
+                  1 << 20, "recentFiles", 7);
+    dc_autobuf struct dc_buf text = DC_BUF(1024);
+
+    cli_describe_backup_reads(exports, "b", &text);
+    assert_string_equal(text.data, ". It has read 1.00 MiB of 1.00 MiB. It has read 7 files "
+                                   "again because their timestamps were recent");
+}
+
 TEST(a_stored_backup_reports_what_it_has_read)
 {
     dc_autojson json_t *exports =

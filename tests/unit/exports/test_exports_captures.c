@@ -207,3 +207,22 @@ SCENE_TEST(a_hidden_change_is_listed_until_it_is_acknowledged,
            "child.spec.source.name=s2 "
            "child.status.push={'reads':{'readBytes':1},'volumes':[{'name':'data'}]} ",
            report_child);
+
+TEST(the_reads_of_all_volumes_are_added_up)
+{
+    Decant__V1alpha1__ReadSummary summary = {.files_read = 7,
+                                             .files_changed = 2,
+                                             .files_recent = 1,
+                                             .files_skipped = 90,
+                                             .bytes_skipped = 800,
+                                             .full_read_reason = (char[]){""}};
+    const Decant__V1alpha1__ExportStatus status = {.size = 1000, .read_summary = &summary};
+    dc_autojson json_t *volume =
+        json_pack("{ss so}", "name", "data", "reads", dc_ex_describe_reads(&status, "", ""));
+    dc_autojson json_t *volumes = json_pack("[OO]", volume, volume),
+                       *sum = dc_ex_sum_reads(volumes);
+    dc_autofree char *text = json_dumps(sum, JSON_COMPACT);
+
+    assert_string_equal(text, "{\"readBytes\":400,\"skippedBytes\":1600,\"readFiles\":14,"
+                              "\"changedFiles\":4,\"recentFiles\":2,\"skippedFiles\":180}");
+}

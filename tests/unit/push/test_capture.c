@@ -24,8 +24,9 @@ TEST(files_need_the_same_source_and_reader_and_an_earlier_base)
     EXPECT_FILES("none", base.time = 1);
     EXPECT_FILES("none", base.snapshot = 9);
     EXPECT_FILES("the volume's origin is unknown", now.source = base.source = 0);
-    EXPECT_FILES("the base backup does not record its source", base.source = 0);
-    EXPECT_FILES("the base backup has another source", base.source = 2);
+    EXPECT_FILES("the base backup was live, or does not record its source", base.source = 0);
+    EXPECT_FILES("the base backup has another source, as after a restore or a move",
+                 base.source = 2);
     EXPECT_FILES("the base backup does not record when it was captured", base.time = 0);
     EXPECT_FILES("the base backup was captured later than this one", base.time++);
     EXPECT_FILES(
@@ -50,7 +51,8 @@ TEST(a_disk_needs_the_bases_snapshot_and_a_bitmap_that_covers_it)
 {
     EXPECT_DISK("none", c.len = 2);
     EXPECT_DISK("none", c.unit_bytes = 2 * PIECE, c.len = 1);
-    EXPECT_DISK("the base backup has another source", base.capture.source = 2);
+    EXPECT_DISK("the base backup has another source, as after a restore or a move",
+                base.capture.source = 2);
     EXPECT_DISK("the changed blocks refer to another snapshot than the base backup's",
                 c.base_snapshot = 8);
     EXPECT_DISK("the volume's size has changed", base.record.size -= 512);

@@ -24,8 +24,10 @@ static const char *judge_source(const struct dc_capture *now, const struct dc_ca
     if (now->source == 0)
         return "the volume's origin is unknown";
     if (base->source == 0)
-        return "the base backup does not record its source";
-    return base->source == now->source ? NULL : "the base backup has another source";
+        return "the base backup was live, or does not record its source";
+    return base->source == now->source
+               ? NULL
+               : "the base backup has another source, as after a restore or a move";
 }
 
 const char *dc_capture_judge_files(const struct dc_capture *now, const struct dc_capture *base)

@@ -13,16 +13,21 @@ void cli_describe_backup_reads(const json_t *exports, const char *name, struct d
     const uint64_t read = (uint64_t)dc_json_int(reads, "readBytes");
     const uint64_t skipped = (uint64_t)dc_json_int(reads, "skippedBytes");
     const long long skipped_files = dc_json_int(reads, "skippedFiles");
+    const long long recent_files = dc_json_int(reads, "recentFiles");
     const char *error = dc_json_str(reads, "trackingError");
     const char *reason = error ? error : dc_json_str(reads, "fullReadReason");
     char part[DC_SIZE_TEXT], total[DC_SIZE_TEXT];
 
-    if (skipped > 0)
+    if (skipped > 0 || recent_files + dc_json_int(reads, "changedFiles") > 0)
         (void)dc_buf_addf(text, ". It has read %s of %s", dc_size_text(read, part),
                           dc_size_text(read + skipped, total));
     if (skipped_files > 0)
         (void)dc_buf_addf(text, ", and skipped %lld of %lld files", skipped_files,
                           skipped_files + dc_json_int(reads, "readFiles"));
+    if (recent_files > 0)
+        (void)dc_buf_addf(text,
+                          ". It has read %lld files again because their timestamps were recent",
+                          recent_files);
     if (hidden)
         (void)dc_buf_addf(text,
                           ". Data in PVC %s that seemed unchanged had changed, so earlier "

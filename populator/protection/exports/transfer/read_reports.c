@@ -37,18 +37,19 @@ json_t *dc_ex_describe_reads(const Decant__V1alpha1__ExportStatus *status, const
 
     /* An upload that began before a restart of the controller may have had the changes. */
     return json_pack(
-        "{sI sI sI sI so* so* so* ss*}", "readBytes", (json_int_t)(status->size - skipped),
-        "skippedBytes", (json_int_t)skipped, "readFiles", (json_int_t)s->files_read,
-        "skippedFiles", (json_int_t)s->files_skipped, "fullReadReason",
-        make_reason(s->full_read_reason), "trackingError",
+        "{sI sI sI sI sI sI so* so* so* ss*}", "readBytes",
+        (json_int_t)(status->size - skipped), "skippedBytes", (json_int_t)skipped, "readFiles",
+        (json_int_t)s->files_read, "changedFiles", (json_int_t)s->files_changed, "recentFiles",
+        (json_int_t)s->files_recent, "skippedFiles", (json_int_t)s->files_skipped,
+        "fullReadReason", make_reason(s->full_read_reason), "trackingError",
         make_reason(skipped == 0 ? obstacle : ""), "foundHiddenChange",
         s->found_hidden_change ? json_true() : NULL, "driver", blames_driver ? driver : NULL);
 }
 
 static void add_reads(json_t *sum, const char *volume, const json_t *reads)
 {
-    static const char *const counts[] = {"readBytes", "skippedBytes", "readFiles",
-                                         "skippedFiles"};
+    static const char *const counts[] = {"readBytes",    "skippedBytes", "readFiles",
+                                         "changedFiles", "recentFiles",  "skippedFiles"};
     static const char *const reasons[] = {"fullReadReason", "trackingError"};
 
     for (size_t i = 0; i < DC_LEN(counts); i++)
