@@ -60,6 +60,15 @@ struct dc_bucket_push {
         bool is_refused;
         uint64_t starved_ms; /* Time that connections spent waiting for the reader. */
     } round;
+    /*
+     * The disk bytes that parts cover. Parts are read ahead and finish in any order, but
+     * progress must stay proportional to the bytes sent: the total is estimated from both.
+     */
+    struct {
+        uint64_t taken;     /* By all parts that the reader has handed over. */
+        uint64_t in_flight; /* By those of them that are not stored yet. */
+        bool may_have_queued_parts;
+    } covered;
     /* For a chain that "decant push" stores. Otherwise zeroed. */
     struct dc_replaced_backup old;
     struct dc_push_marker marker;

@@ -26,6 +26,7 @@ enum { SPILLED_PARTS = 3 };
 struct dc_upload_connection {
     struct dc_store_call call;
     struct dc_part *part;
+    uint64_t disk_bytes;          /* Those that the part covers. */
     struct dc_call_stream stream; /* The request body if the part is not buffered. */
     struct dc_part_rereader rereading;
     struct dc_part_reencryptor resealing; /* Zeroed without encryption. */
@@ -33,10 +34,7 @@ struct dc_upload_connection {
 
 static void count_part(struct dc_bucket_push *p, const struct dc_part *part)
 {
-    struct dc_push_progress *progress = &p->result.progress;
-
-    progress->sent += part->len;
-    progress->disk = DC_MAX(progress->disk, part->disk_progress);
+    p->result.progress.sent += part->len;
     dc_push_report_progress(p);
 }
 
@@ -134,6 +132,7 @@ static int end_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
      */
     sample_throughput(p, l);
     dc_store_end(&l->call);
+    p->covered.in_flight -= l->disk_bytes;
     count_part(p, l->part);
     dc_part_reader_put_back(p->reader, dc_steal(l->part));
     return 0;
@@ -149,6 +148,9 @@ static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection
     struct dc_part *part;
 
     while ((part = dc_part_reader_take(p->reader, ret_ended, err))) {
+        l->disk_bytes = DC_MAX(part->disk_progress, p->covered.taken) - p->covered.taken;
+        p->covered.taken += l->disk_bytes;
+        p->covered.may_have_queued_parts = true;
         p->to.cannot_resume |= part->number > DC_PARTS_MAX;
         if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -164,6 +166,7 @@ static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection
         } else if (dc_resumable_upload_has_part(&p->to, part)) {
             dc_sha256_bytes(part->digest, p->to.upload.parts[part->number - 1].sha256);
         } else {
+            p->covered.in_flight += l->disk_bytes;
             start_part(p, l, part);
             return 0;
         }
@@ -171,6 +174,7 @@ static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection
         count_part(p, part);
         dc_part_reader_put_back(p->reader, part);
     }
+    p->covered.may_have_queued_parts = false;
     return err->kind == DC_OK ? 0 : -1;
 }
 

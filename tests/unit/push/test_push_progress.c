@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Verifying a large object can take days, so a push has to report that as progress. */
+/* The progress that a push reports, while it sends and while it verifies. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,7 +12,7 @@
 #include "push/push.h"
 
 enum { DISK_BYTES = 700000 };
-static char directory[] = "/tmp/decant-progress-XXXXXX";
+static char *directory;
 
 static bool never_stops(void *arg)
 {
@@ -26,7 +26,8 @@ static void record_progress(void *arg, const struct dc_push_progress *p)
 }
 
 /* Returns the last progress that was reported. */
-static struct dc_push_progress back_up(const char *day, const char *base)
+static struct dc_push_progress push_reporting_to(
+    void (*report)(void *, const struct dc_push_progress *), const char *day, const char *base)
 {
     dc_autofree char *disk = dc_asprintf("%s/disk", directory);
     dc_autofree char *url = dc_asprintf("%s/%s/disk.decant-chain", directory, day);
@@ -37,7 +38,7 @@ static struct dc_push_progress back_up(const char *day, const char *base)
                                 .changes_since = base,
                                 .read_back = DC_READ_BACK_SAMPLE,
                                 .stopped = never_stops,
-                                .progress = record_progress,
+                                .progress = report,
                                 .arg = &last};
     struct dc_push_result result;
     struct dc_err err = {0};
@@ -49,12 +50,19 @@ static struct dc_push_progress back_up(const char *day, const char *base)
     return last;
 }
 
+static struct dc_push_progress back_up(const char *day, const char *base)
+{
+    return push_reporting_to(record_progress, day, base);
+}
+
+/* Verifying a large object can take days. */
 TEST(verifying_the_new_object_and_an_unknown_base_is_progress)
 {
     static char data[DISK_BYTES];
     struct dc_err err = {0};
+    char template[] = "/tmp/decant-progress-XXXXXX";
 
-    assert_non_null(mkdtemp(directory));
+    assert_non_null(directory = mkdtemp(template));
     dc_autofree char *disk = dc_asprintf("%s/disk", directory);
     dc_autofree char *etags = dc_asprintf("%s/monday/disk.decant-etags", directory);
     dc_autofree char *cleanup = dc_asprintf("rm -r %s", directory);
@@ -66,4 +74,35 @@ TEST(verifying_the_new_object_and_an_unknown_base_is_progress)
     assert_int_equal(unlink(etags), 0);
     assert_in_range(back_up("wednesday", "monday").base_checked, DISK_BYTES, DISK_BYTES + 1000);
     assert_int_equal(t_run(cleanup), 0);
+}
+
+static uint64_t part_bytes, largest_lead;
+
+/* Acts as a slow store, so that the reader gets ahead. */
+static void measure_lead(void *arg, const struct dc_push_progress *p)
+{
+    if (part_bytes == 0)
+        part_bytes = p->sent;
+    if (p->disk > p->sent + largest_lead)
+        largest_lead = p->disk - p->sent;
+    if (p->checked == 0)
+        (void)usleep(50000);
+    record_progress(arg, p);
+}
+
+/* `decant backup --wait` estimates the total from both numbers. */
+TEST(parts_that_are_not_stored_yet_are_no_progress)
+{
+    char template[] = "/tmp/decant-progress-XXXXXX";
+
+    assert_non_null(directory = mkdtemp(template));
+    dc_autofree char *create =
+        dc_asprintf("dd if=/dev/urandom of=%s/disk bs=1M count=96 status=none", directory);
+    dc_autofree char *cleanup = dc_asprintf("rm -r %s", directory);
+    assert_int_equal(t_run(create), 0);
+    const struct dc_push_progress last = push_reporting_to(measure_lead, "monday", NULL);
+
+    assert_int_equal(t_run(cleanup), 0);
+    assert_int_equal(last.disk, last.disk_size);
+    assert_in_range(largest_lead, 0, part_bytes * 3 / 2);
 }
