@@ -9,10 +9,10 @@ store()
     exits 0 push "${@:3}" "$2" "$PWD/$1/d.decant-chain"
 }
 
-# edit_head NAME REGEX TEXT: replaces a match in the head of an unencrypted table, and keeps the head valid.
+# edit_head NAME REGEX TEXT [VOLUME]: replaces a match in the head of an unencrypted table, and keeps the head valid.
 edit_head()
 {
-    python3 - "$1/d.decant-files" "$2" "$3" <<'END'
+    python3 - "$1/${4:-d}.decant-files" "$2" "$3" <<'END'
 import hashlib, re, sys
 with open(sys.argv[1], "r+b") as file:
     head, rest = file.read().split(b"\nend ", 1)

@@ -421,6 +421,11 @@ static const char *describe_verification(const struct reading *r)
         return "using only intact blocks";
     if (!r->members.table)
         return "and the whole volume is verified";
+    if (strcmp(r->wanted, ".") == 0)
+        return r->members.has_unverified_index
+                   ? "and all files match the index; decant backups verify also checks the "
+                     "checksum in the manifests"
+                   : "and all files are verified";
     if (r->members.has_unverified_index)
         return "and matches the index; the checksum in the manifests needs the whole volume, "
                "and the rest of the volume was not checked";

@@ -51,20 +51,11 @@ static int read_table_range(void *arg, uint64_t off, void *to, size_t len, size_
     return got == DC_PULL_END ? 0 : -1;
 }
 
-static char *get_index_name(const json_t *volume)
-{
-    return dc_xasprintf("%s" DC_CHAIN_ENDING, dc_json_text_or_empty(volume, "name"));
-}
-
 static int load_index(struct backups_members *m, struct backups_store *store,
                       const struct dc_backup *b, const json_t *volume, struct dc_err *err)
 {
-    /* The manifests of a full backup may specify its data object instead. */
-    dc_autojson json_t *indexed = dc_xcheck(json_deep_copy(volume));
-    dc_autofree char *index = get_index_name(volume);
+    dc_autojson json_t *indexed = backups_volume_with_index(volume);
 
-    if (!dc_chain_is_index(dc_json_text_or_empty(volume, "object")))
-        dc_json_put(indexed, "object", json_string(index));
     if (backups_volume_open_with_table(store, b, indexed, &m->chain, err) != 0)
         return -1;
     m->index = m->chain.index;
@@ -81,8 +72,9 @@ static bool is_index_of_backup(const struct backups_members *m, const struct dc_
                                const json_t *volume)
 {
     const char *object = dc_json_text_or_empty(volume, "object");
-    dc_autofree char *name = get_index_name(volume);
-    const struct dc_listed_object *index = dc_directory_find(b->objects, name);
+    dc_autojson json_t *indexed = backups_volume_with_index(volume);
+    const struct dc_listed_object *index =
+        dc_directory_find(b->objects, dc_json_text_or_empty(indexed, "object"));
 
     if (!m->has_unverified_index)
         return true;

@@ -130,6 +130,17 @@ int backups_volume_open_with_table(struct backups_store *store, const struct dc_
     return open_volume(store, b, volume, DC_TABLE_USE_HEAD, ret, err);
 }
 
+json_t *backups_volume_with_index(const json_t *volume)
+{
+    json_t *copy = dc_xcheck(json_deep_copy(volume));
+    dc_autofree char *index =
+        dc_xasprintf("%s" DC_CHAIN_ENDING, dc_json_text_or_empty(volume, "name"));
+
+    if (!dc_chain_is_index(dc_json_text_or_empty(volume, "object")))
+        dc_json_put(copy, "object", json_string(index));
+    return copy;
+}
+
 void backups_volume_close(struct backups_volume *v)
 {
     dc_stage_close(v->top);
@@ -371,25 +382,108 @@ static int compare_volume(struct comparison *c, struct dc_err *problem, struct d
     return backups_volume_read_rest(v, err);
 }
 
-int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
-                           const json_t *volume, struct dc_verified_cache *cache,
-                           uint64_t *bytes, struct dc_err *table_problem, struct dc_err *err)
+/* What backups_volume_compare() was called with. */
+struct comparison_request {
+    struct backups_store *store;
+    const struct dc_backup *backup;
+    struct dc_verified_cache *cache;
+    uint64_t *bytes;
+    struct dc_err *table_problem;
+};
+
+/* Fails unless reading the blocks of the index is the same as reading all of `object`. */
+static int check_index_covers(const struct dc_chain_index *x,
+                              const struct dc_listed_object *object, struct dc_err *err)
+{
+    uint64_t at = 0;
+    size_t i = 0;
+
+    while (i < x->n_blocks && x->blocks[i].off == at)
+        at += x->blocks[i++].len;
+    if (x->n_objects == 1 && strcmp(x->objects[0].reference, object->name) == 0 &&
+        i == x->n_blocks && at == object->size)
+        return 0;
+    return dc_fail(err, DC_CORRUPT, 0, "it does not describe %.200s", object->name);
+}
+
+/* `data` is the object that the volume's index must cover, or NULL. */
+static int read_and_compare(const struct comparison_request *r, const json_t *volume,
+                            const struct dc_listed_object *data, bool *ret_has_differed,
+                            struct dc_err *err)
 {
     const char *spill_dir = getenv("TMPDIR");
 
-    for (;; cache = NULL) {
+    for (struct dc_verified_cache *cache = r->cache;; cache = NULL) {
         DC_AUTO(comparison_done) struct comparison c = {.cache = cache};
         struct backups_volume *v = &c.volume;
 
         dc_table_copy_init(&c.table, spill_dir && spill_dir[0] ? spill_dir : NULL,
-                           b->encrypted ? store->credentials.spec.key : NULL);
-        if (open_volume(store, b, volume, DC_TABLE_USE_WHOLE, v, err) == 0 &&
-            compare_volume(&c, table_problem, err) == 0) {
-            *bytes += v->index ? v->source->info.served_bytes : v->bytes;
+                           r->backup->encrypted ? r->store->credentials.spec.key : NULL);
+        if (open_volume(r->store, r->backup, volume, DC_TABLE_USE_WHOLE, v, err) != 0 ||
+            (data && check_index_covers(v->index, data, err) != 0))
+            return -1;
+        if (compare_volume(&c, r->table_problem, err) == 0) {
+            *r->bytes += v->index ? v->source->info.served_bytes : v->bytes;
             return 0;
         }
-        if (!c.needs_whole_archive)
-            return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+        if (!c.needs_whole_archive) {
+            if (ret_has_differed)
+                *ret_has_differed =
+                    err->kind == DC_CORRUPT && v->source->st.last != DC_PULL_FAIL;
+            return -1;
+        }
         dc_err_clear(err);
     }
+}
+
+/*
+ * The manifests of an unencrypted full backup specify its data object, but only its index leads
+ * to the table and identifies the blocks for the cache. A recovery does not read that index, so
+ * if it is unusable, the data object alone decides.
+ */
+static int compare_full_backup(const struct comparison_request *r, const json_t *volume,
+                               struct dc_err *err)
+{
+    const struct dc_backup *b = r->backup;
+    dc_autojson json_t *indexed = backups_volume_with_index(volume);
+    const struct dc_listed_object *data =
+        dc_directory_find(b->objects, dc_json_text_or_empty(volume, "object"));
+    struct dc_err why = {0};
+    bool has_differed = false;
+
+    if (!data || !dc_directory_find(b->objects, dc_json_text_or_empty(indexed, "object")))
+        return read_and_compare(r, volume, NULL, NULL, err);
+    if (r->store->settings->oldest_versions)
+        (void)dc_fail(&why, DC_UNSUPPORTED, 0, "the manifests record no version of it");
+    else if (read_and_compare(r, indexed, data, &has_differed, &why) == 0)
+        return 0;
+    /* A difference from the table is damage only if the index belongs to this data. */
+    if (has_differed) {
+        struct dc_err blocks = {0};
+
+        has_differed =
+            backups_volume_verify(r->store, b, indexed, &(uint64_t){0}, &blocks) == 0;
+        why = has_differed ? why : blocks;
+    }
+    if (has_differed || why.kind == DC_CANCELLED || dc_err_is_temporary(&why)) {
+        *err = why;
+        return -1;
+    }
+    if (read_and_compare(r, volume, NULL, NULL, err) != 0)
+        return -1;
+    *r->table_problem = why;
+    (void)dc_wrap(r->table_problem, "its index cannot be used");
+    return 0;
+}
+
+int backups_volume_compare(struct backups_store *store, const struct dc_backup *b,
+                           const json_t *volume, struct dc_verified_cache *cache,
+                           uint64_t *bytes, struct dc_err *table_problem, struct dc_err *err)
+{
+    const struct comparison_request r = {store, b, cache, bytes, table_problem};
+    const int rc = dc_chain_is_index(dc_json_text_or_empty(volume, "object"))
+                       ? read_and_compare(&r, volume, NULL, NULL, err)
+                       : compare_full_backup(&r, volume, err);
+
+    return rc == 0 ? 0 : dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
 }

@@ -39,6 +39,11 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
 int backups_volume_open_with_table(struct backups_store *store, const struct dc_backup *b,
                                    const json_t *volume, struct backups_volume *ret,
                                    struct dc_err *err);
+/*
+ * Returns a copy of `volume` that specifies its index. The manifests of an unencrypted full
+ * backup specify its data object instead.
+ */
+json_t *backups_volume_with_index(const json_t *volume);
 /* Close the volume. `v` may be zeroed. */
 void backups_volume_close(struct backups_volume *v);
 
