@@ -15,13 +15,9 @@ bool dc_push_is_stopped(void *arg, struct dc_err *err)
 
 void dc_push_report_progress(struct dc_bucket_push *p)
 {
-    uint64_t read = p->covered.taken;
+    const uint64_t read = DC_MAX(p->covered.taken, p->covered.examined);
 
     p->result.progress.wait_reason = p->store->wait_reason;
-    /* Skipping unchanged blocks is progress even though no part is sent. */
-    if (!p->covered.may_have_queued_parts && (dc_push_is_live(p) || p->changes.file))
-        read = DC_MAX(read, dc_push_is_live(p) ? dc_live_blocks_progress(&p->live)
-                                               : dc_changed_blocks_progress(&p->changes));
     p->result.progress.disk = DC_MAX(p->result.progress.disk, read - p->covered.in_flight);
     p->result.progress.disk_size =
         DC_MAX(p->result.progress.disk_size, p->result.progress.disk);

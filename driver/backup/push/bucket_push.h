@@ -67,7 +67,7 @@ struct dc_bucket_push {
     struct {
         uint64_t taken;     /* By all parts that the reader has handed over. */
         uint64_t in_flight; /* By those of them that are not stored yet. */
-        bool may_have_queued_parts;
+        uint64_t examined;  /* The reader's position when it last had no part to hand over. */
     } covered;
     /* For a chain that "decant push" stores. Otherwise zeroed. */
     struct dc_replaced_backup old;

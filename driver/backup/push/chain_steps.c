@@ -220,7 +220,9 @@ static void report_live_archive(struct dc_bucket_push *p)
 {
     const struct dc_live_archive *a = &p->live.archive;
 
-    p->live.bytes_done = p->result.progress.disk_size = a->size;
+    /* The archive is smaller than reported so far if a file was discarded. */
+    p->covered.examined = p->covered.taken = a->size;
+    p->result.progress.disk = p->result.progress.disk_size = a->size;
     p->result.unchanged = p->live.unchanged;
     p->skipping.summary.full_read_reason[0] = '\0';
     memcpy(p->result.content.left_out, a->left_out, sizeof a->left_out);

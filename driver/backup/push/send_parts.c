@@ -138,6 +138,14 @@ static int end_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
     return 0;
 }
 
+/* Skipping unchanged blocks is progress even though no part is sent. */
+static uint64_t count_examined_bytes(const struct dc_bucket_push *p)
+{
+    if (dc_push_is_live(p))
+        return dc_live_blocks_progress(&p->live);
+    return p->changes.file ? dc_changed_blocks_progress(&p->changes) : 0;
+}
+
 /*
  * Starts sending the next part that the store lacks. Sets *ret_ended when there are no more
  * parts.
@@ -145,12 +153,12 @@ static int end_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
 static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection *l,
                            bool *ret_ended, struct dc_err *err)
 {
+    const uint64_t examined = count_examined_bytes(p);
     struct dc_part *part;
 
     while ((part = dc_part_reader_take(p->reader, ret_ended, err))) {
         l->disk_bytes = DC_MAX(part->disk_progress, p->covered.taken) - p->covered.taken;
         p->covered.taken += l->disk_bytes;
-        p->covered.may_have_queued_parts = true;
         p->to.cannot_resume |= part->number > DC_PARTS_MAX;
         if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -174,7 +182,7 @@ static int start_next_part(struct dc_bucket_push *p, struct dc_upload_connection
         count_part(p, part);
         dc_part_reader_put_back(p->reader, part);
     }
-    p->covered.may_have_queued_parts = false;
+    p->covered.examined = *ret_ended ? count_examined_bytes(p) : examined;
     return err->kind == DC_OK ? 0 : -1;
 }
 
