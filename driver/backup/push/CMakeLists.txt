@@ -2,7 +2,7 @@
 decant_library(push CONVERSION
     SOURCES bit_set.c bucket.c bucket_push.c chain_steps.c disk_file.c encrypted_stream.c missing_data.c object.c
         part_reader.c part_size.c pending_record.c piece_queue.c read_back.c replacement.c resumable_upload.c
-        sandboxed_push.c send_parts.c store_prefix.c table_recorder.c table_upload.c write_and_verify.c
+        sandboxed_push.c send_parts.c source_opener.c store_prefix.c table_recorder.c table_upload.c write_and_verify.c
         incremental/base_backup.c incremental/base_table.c incremental/block_checksum.c
         incremental/block_layout.c incremental/capture.c incremental/changed_blocks.c
         incremental/known_blocks.c incremental/member_listing.c incremental/skipping.c

@@ -22,6 +22,7 @@
 #include "push/ownership/object_lock.h"
 #include "push/part_size.h"
 #include "push/read_back.h"
+#include "push/source_opener.h"
 #include "store/directory/directory.h"
 
 /* One thread compresses for this much of the memory for parts. */
@@ -236,26 +237,33 @@ static int open_store(struct dc_bucket_push *p, struct dc_err *err)
     return 0;
 }
 
-static void report_listed_files(void *arg, uint64_t files)
+static int await_source(struct dc_bucket_push *p, struct dc_source_opener *o,
+                        struct dc_err *err)
 {
-    struct dc_bucket_push *p = arg;
-
-    p->result.progress.listed_files = files;
-    dc_push_report_progress(p);
+    for (bool has_ended = false; !has_ended;) {
+        has_ended = dc_source_opener_wait(o);
+        p->result.progress.listed_files = o->listed_files;
+        dc_push_report_progress(p);
+        if (dc_store_step(p->store, false, err) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 static int open_source(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
-    const struct dc_export_cancel_hook watch = {
-        .stopped = dc_push_is_stopped, .on_listed = report_listed_files, .arg = p};
-    const struct dc_tree_opener opener = {.spill_dir = s->spill_dir,
-                                          .hints = dc_skipping_get_hints(&p->skipping),
-                                          .remote = s->remote};
+    struct dc_disk_file file = {0};
+    struct dc_source_opener opener = {
+        .spec = s, .hints = dc_skipping_get_hints(&p->skipping), .file = &file};
 
-    if (dc_disk_file_open(s->path, &opener, s->format, s->content, &watch, &p->file, err) !=
-            0 ||
-        dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
+    if (dc_source_opener_start(&opener, err) == 0 &&
+        dc_base_objects_check(&p->prefix, &p->index, &p->versions, &p->new_chain, err) == 0)
+        (void)await_source(p, &opener, err);
+    const int rc = dc_source_opener_end(&opener, err);
+
+    p->file = file;
+    if (rc != 0 || dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
         dc_lock_begin(&p->prefix, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;

@@ -247,12 +247,12 @@ static void check_blocks(const struct backup *b, bool is_alone)
 {
     DC_AUTO(close_reader) struct reader r = {0};
     DC_AUTO(dc_chain_index_done) struct dc_chain_index index = {0};
+    struct dc_base_versions versions = {0};
     struct dc_err why_not = {0}, err = {0};
 
     open_reader(&r, "/later/disk" DC_CHAIN_ENDING, b->key);
-    assert_int_equal(dc_base_index_read(&r.top, "day", &index, &(struct dc_base_versions){0},
-                                        &why_not, &err),
-                     0);
+    assert_int_equal(dc_base_index_read(&r.top, "day", &index, &versions, &why_not, &err), 0);
+    assert_int_equal(dc_base_objects_check(&r.top, &index, &versions, &why_not, &err), 0);
     assert_string_equal(why_not.msg, "");
     dc_autofree char *table =
         dc_chain_table_reference(index.objects[index.n_objects - 1].reference, &err);

@@ -26,14 +26,10 @@
  */
 #define SAMPLE_BYTES (64 * DC_MIB)
 
-/*
- * Object i of the base index. `recorded` is the base's fingerprint list, in which the object is
- * named `as`.
- */
+/* Object i of the base index. */
 struct base_object {
     struct dc_chain_index *index; /* Receives the ID of the version that was verified. */
     unsigned i;
-    const char *recorded, *as;
 };
 
 /* --- Fingerprints --- */
@@ -62,13 +58,17 @@ static bool has_same_version_id(const struct dc_chain_object *o, const struct dc
     return o->version && strcmp(o->version, head->version) == 0;
 }
 
-static bool is_recorded(const struct base_object *o, const char *version)
+/* Finds the fingerprint of an object in a list, in which it is named `reference`. */
+static void find_fingerprint(const char *list, const char *reference, char ret[DC_SHA256_HEX])
 {
-    char line[2 * DC_CHAIN_NAME + DC_SHA256_HEX + 16];
+    char start[2 * DC_CHAIN_NAME + 16];
 
-    (void)snprintf(line, sizeof line, "\n%s %s\n", o->as, version);
-    return version[0] && strncmp(o->recorded, FIRST_LINE, strlen(FIRST_LINE)) == 0 &&
-           strstr(o->recorded, line);
+    (void)snprintf(start, sizeof start, "\n%s ", reference);
+    const char *line = list && dc_starts_with(list, FIRST_LINE) ? strstr(list, start) : NULL;
+    const char *found = line ? line + strlen(start) : "";
+    const bool is_whole = strcspn(found, "\n") == DC_SHA256_HEX - 1 && found[DC_SHA256_HEX - 1];
+
+    (void)snprintf(ret, DC_SHA256_HEX, "%.64s", is_whole ? found : "");
 }
 
 /* --- Blocks --- */
@@ -250,15 +250,18 @@ static int check_object(const struct dc_store_prefix *f, const struct base_objec
     dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
     struct base_object in_order = *object;
     struct block_verifier r = {.range.take = verify_blocks, .object = &in_order};
+    char recorded[DC_SHA256_HEX];
     struct dc_object head;
 
+    memcpy(recorded, version, sizeof recorded);
     if (!blocks)
         return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
     sorted.blocks = blocks;
     in_order.index = &sorted;
     if (get_fingerprint(f, wanted->reference, &head, version, err) != 0)
         return -1;
-    const bool is_known = has_same_version_id(wanted, &head) || is_recorded(object, version);
+    const bool is_known =
+        has_same_version_id(wanted, &head) || (version[0] && strcmp(version, recorded) == 0);
     if (dc_chain_set_version(object->index, object->i, head.version, err) != 0)
         return -1;
     if (head.size != wanted->size)
@@ -426,13 +429,9 @@ int dc_read_etag_list(const struct dc_store_prefix *f, char **ret, struct dc_err
     return dc_pending_resolve(f, f->store->name, *ret, err);
 }
 
-/*
- * Reads the base index and verifies its objects, which a lifecycle rule or another push may
- * have deleted or replaced.
- */
-static int read_and_check(const struct dc_store_prefix *f, const char *since,
-                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
-                          struct dc_err *err)
+static int read_base(const struct dc_store_prefix *f, const char *since,
+                     struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                     struct dc_err *err)
 {
     dc_autofree char *index = dc_chain_replace_extension(f->store->name, DC_CHAIN_ENDING, err),
                      *recorded = NULL;
@@ -445,14 +444,9 @@ static int read_and_check(const struct dc_store_prefix *f, const char *since,
         dc_read_etag_list(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
-        dc_autofree char *as = strdup(ret->objects[i].reference);
-        const struct base_object object = {ret, i, recorded ? recorded : "", as};
-
-        if (!as)
-            return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+        find_fingerprint(recorded, ret->objects[i].reference, ret_versions->fingerprints[i]);
         if (make_sibling_reference(&ret->objects[i].reference, since, err) != 0 ||
-            reject_base_in_target(f, ret->objects[i].reference, err) != 0 ||
-            check_object(f, &object, ret_versions, err) != 0)
+            reject_base_in_target(f, ret->objects[i].reference, err) != 0)
             return -1;
     }
     return 0;
@@ -471,6 +465,19 @@ static bool is_in_unlisted_prefix(const struct dc_store *store)
     return !dc_prefix_is_listed_name(name);
 }
 
+/* Empties the index after an error. Returns 0 if the error only means a full backup. */
+static int give_up_base(struct dc_chain_index *index, struct dc_err *why_not,
+                        struct dc_err *err)
+{
+    dc_chain_index_done(index);
+    if (err->kind != DC_NOT_FOUND && err->kind != DC_CORRUPT && err->kind != DC_CHANGED &&
+        err->kind != DC_UNSUPPORTED)
+        return -1;
+    *why_not = *err;
+    dc_err_clear(err);
+    return 0;
+}
+
 int dc_base_index_read(const struct dc_store_prefix *f, const char *since,
                        struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                        struct dc_err *why_not, struct dc_err *err)
@@ -486,13 +493,16 @@ int dc_base_index_read(const struct dc_store_prefix *f, const char *since,
                       "could delete the backup that it would depend on");
         return 0;
     }
-    if (read_and_check(f, since, ret, ret_versions, err) == 0)
-        return 0;
-    dc_chain_index_done(ret);
-    if (err->kind != DC_NOT_FOUND && err->kind != DC_CORRUPT && err->kind != DC_CHANGED &&
-        err->kind != DC_UNSUPPORTED)
-        return -1;
-    *why_not = *err;
-    dc_err_clear(err);
+    return read_base(f, since, ret, ret_versions, err) == 0 ? 0
+                                                            : give_up_base(ret, why_not, err);
+}
+
+int dc_base_objects_check(const struct dc_store_prefix *f, struct dc_chain_index *index,
+                          struct dc_base_versions *versions, struct dc_err *why_not,
+                          struct dc_err *err)
+{
+    for (unsigned i = 0; i < index->n_objects; i++)
+        if (check_object(f, &(struct base_object){index, i}, versions, err) != 0)
+            return give_up_base(index, why_not, err);
     return 0;
 }

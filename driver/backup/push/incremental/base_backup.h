@@ -42,10 +42,18 @@ int dc_build_etag_list(const struct dc_store_prefix *f, const struct dc_chain_in
 int dc_read_etag_list(const struct dc_store_prefix *f, char **ret, struct dc_err *err);
 
 /*
- * Reads the index of the same name from the sibling directory `since`, and verifies its
- * objects. The references in *ret are relative to f. If the chain cannot be continued, succeeds
- * with an empty *ret and the reason in why_not. An unreachable store is an error.
+ * Reads the index of the same name from the sibling directory `since`, and the fingerprints
+ * that were recorded with it. The references in *ret are relative to f. If the chain cannot be
+ * continued, succeeds with an empty *ret and the reason in why_not. An unreachable store is an
+ * error.
  */
 int dc_base_index_read(const struct dc_store_prefix *f, const char *since,
                        struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                        struct dc_err *why_not, struct dc_err *err);
+/*
+ * Verifies the objects of that index, which a lifecycle rule or another push may have deleted
+ * or replaced, and updates `versions`. It empties the index and fails in the same way.
+ */
+int dc_base_objects_check(const struct dc_store_prefix *f, struct dc_chain_index *index,
+                          struct dc_base_versions *versions, struct dc_err *why_not,
+                          struct dc_err *err);
