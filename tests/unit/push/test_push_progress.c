@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The progress that a push reports, while it sends and while it verifies. */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -86,7 +87,7 @@ static void measure_lead(void *arg, const struct dc_push_progress *p)
     if (p->disk > p->sent + largest_lead)
         largest_lead = p->disk - p->sent;
     if (p->checked == 0)
-        (void)usleep(50000);
+        (void)poll(NULL, 0, 50);
     record_progress(arg, p);
 }
 
