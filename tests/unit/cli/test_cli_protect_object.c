@@ -172,26 +172,56 @@ TEST(a_backup_succeeds_only_when_it_is_stored_completely)
     }
 }
 
+/* The export of the schedule db, and its child for the snapshot s with this status. */
+static json_t *make_export_with_upload(const char *status)
+{
+    return json_pack(
+        "[oo]",
+        parse_quoted_json("{'metadata':{'uid':'e'},'spec':{'source':{'kind':'WorkloadSnapshot',"
+                          "'name':'db'},'destination':{}},'status':{",
+                          ""),
+        parse_quoted_json("{'metadata':{'ownerReferences':[{'uid':'e'}]},"
+                          "'spec':{'source':{'name':'s'}},'status':{",
+                          status));
+}
+
 TEST(a_backup_fails_if_no_reader_pod_can_run)
 {
     dc_autojson json_t *schedule =
         parse_quoted_json("{'metadata':{'name':'db'},'status':{", "");
     dc_autojson json_t *snapshot = parse_quoted_json(
         "{'metadata':{'labels':{'protection.decant.dev/schedule':'db'}},'status':{", READY);
-    dc_autojson json_t *exports = json_pack(
-        "[oo]",
-        parse_quoted_json("{'metadata':{'uid':'e'},'spec':{'source':{'kind':'WorkloadSnapshot',"
-                          "'name':'db'},'destination':{}},'status':{",
-                          ""),
-        parse_quoted_json(
-            "{'metadata':{'ownerReferences':[{'uid':'e'}]},"
-            "'spec':{'source':{'name':'s'}},'status':{",
-            "'conditions':[{'type':'Ready','reason':'ReaderBlocked','message':'quota'}]"));
+    dc_autojson json_t *exports = make_export_with_upload(
+        "'conditions':[{'type':'Ready','reason':'ReaderBlocked','message':'quota'}]");
     dc_autobuf struct dc_buf text = DC_BUF(1024);
 
     assert_int_equal(cli_backup_progress(schedule, "s", snapshot, exports, &(size_t){0}, &text),
                      CLI_FAILED);
     assert_non_null(strstr(text.data, "cannot store s: quota"));
+}
+
+TEST(a_backup_is_awaited_while_its_upload_outlives_the_snapshot)
+{
+    static const struct {
+        const char *upload;
+        enum cli_progress progress;
+        const char *text;
+    } rows[] = {
+        {"'phase':'Running'", CLI_WAITS, "has not yet stored s"},
+        {"'phase':'Succeeded'", CLI_WAITS, "has not yet stored s"},
+        {"'phase':'Pending'", CLI_FAILED, "snapshot s was deleted"},
+    };
+    dc_autojson json_t *schedule =
+        parse_quoted_json("{'metadata':{'name':'db'},'status':{", "");
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *exports = make_export_with_upload(rows[i].upload);
+        dc_autobuf struct dc_buf text = DC_BUF(1024);
+
+        assert_int_equal(cli_backup_progress(schedule, "s", NULL, exports, &(size_t){0}, &text),
+                         rows[i].progress);
+        assert_non_null(strstr(text.data, rows[i].text));
+    }
 }
 
 TEST(changing_one_hold_keeps_the_others)

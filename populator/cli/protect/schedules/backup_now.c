@@ -159,24 +159,35 @@ static bool will_store(const json_t *export, const json_t *snapshot)
                                                     dc_json_at(export, "status.snapshots"));
 }
 
-/* Return the child of `export` that stores the snapshot, if a policy or quota blocks it. */
-static const json_t *find_blocked_upload(const json_t *exports, const json_t *export,
-                                         const char *snapshot)
+/* Return the child of `export` that stores the snapshot, or NULL. */
+static const json_t *find_upload(const json_t *exports, const json_t *export,
+                                 const char *snapshot)
 {
     const json_t *upload;
     size_t i;
 
-    json_array_foreach (exports, i, upload) {
-        const json_t *ready = dc_json_condition(upload, "Ready");
-
+    json_array_foreach (exports, i, upload)
         if (dc_json_text_is(upload, "spec.source.name", snapshot) &&
-            dc_is_owned_by(upload, export) &&
-            (dc_json_text_is(ready, "reason", "ReaderBlocked") ||
-             dc_json_text_is(ready, "reason", "ReaderDenied") ||
-             dc_json_text_is(ready, "reason", dc_err_reason(DC_NETWORK_DENIED))))
+            dc_is_owned_by(upload, export))
             return upload;
-    }
     return NULL;
+}
+
+static bool is_blocked_by_policy_or_quota(const json_t *upload)
+{
+    const json_t *ready = dc_json_condition(upload, "Ready");
+
+    return dc_json_text_is(ready, "reason", "ReaderBlocked") ||
+           dc_json_text_is(ready, "reason", "ReaderDenied") ||
+           dc_json_text_is(ready, "reason", dc_err_reason(DC_NETWORK_DENIED));
+}
+
+/* An upload reads temporary PVCs, so it continues when its snapshot is deleted. */
+static bool outlives_snapshot(const json_t *upload, const json_t *snapshot)
+{
+    return (!snapshot || dc_json_is_deleting(snapshot)) &&
+           (dc_json_text_is(upload, "status.phase", "Running") ||
+            dc_json_text_is(upload, "status.phase", "Succeeded"));
 }
 
 static json_t *list_missing_pvcs(const json_t *snapshot)
@@ -259,21 +270,23 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
             stored++;
             continue;
         }
+        const json_t *upload = find_upload(exports, export, name);
+        const bool continues = outlives_snapshot(upload, snapshot);
         const enum cli_progress taken =
-            dc_get_live_phase(snapshot) != DC_LIVE_NONE
+            continues || dc_get_live_phase(snapshot) != DC_LIVE_NONE
                 ? CLI_DONE
                 : get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
-        const json_t *upload = find_blocked_upload(exports, export, name);
-        const bool is_blocked = upload || has_unusable_destination(export, name);
-        const bool is_awaited = will_store(export, snapshot);
+        const json_t *reporter = is_blocked_by_policy_or_quota(upload) ? upload : export;
+        const bool is_blocked = reporter == upload || has_unusable_destination(export, name);
+        const bool is_awaited = continues || will_store(export, snapshot);
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
                           is_blocked   ? "cannot store"
                           : is_awaited ? "has not yet stored"
                                        : "has skipped",
-                          name, get_condition_message(upload ? upload : export, "Ready"));
+                          name, get_condition_message(reporter, "Ready"));
         return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
     }
     const enum cli_progress all =
@@ -466,7 +479,8 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
 {
     const json_t *upload = dc_json_find(exports, "spec.source.name", r->snapshot), *export;
     const json_t *health = dc_json_condition(schedule, "Scheduled");
-    const bool is_taken = dc_json_bool(snapshot, "status.readyToUse");
+    const bool is_taken =
+        dc_json_bool(snapshot, "status.readyToUse") || outlives_snapshot(upload, snapshot);
     const char *step = get_condition_message(snapshot, "Ready");
     size_t i;
 
@@ -550,13 +564,25 @@ static unsigned find_losses(const json_t *schedule, const char *name, const json
     return stored > 0 ? losses : inherited;
 }
 
+/* A backup that has begun may outlive its schedule, of which only the name matters then. */
+static int read_schedule(struct request *r, json_t **ret, struct dc_err *err)
+{
+    const enum dc_kube_answer answer = read_snapshot(r, r->schedule, ret, err);
+
+    if (answer != DC_KUBE_NOT_FOUND || !r->snapshot[0])
+        return answer == DC_KUBE_DONE ? 0 : -1;
+    dc_err_clear(err);
+    *ret = json_pack("{s{ss}}", "metadata", "name", r->schedule);
+    return 0;
+}
+
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
                          struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = r->ns}};
     dc_autojson json_t *schedule = NULL, *snapshot = NULL, *exports = NULL;
 
-    if (read_snapshot(r, r->schedule, &schedule, err) != DC_KUBE_DONE)
+    if (read_schedule(r, &schedule, err) != 0)
         return -1;
     if (!r->snapshot[0] &&
         !dc_json_text_is(schedule, "status.lastRequest.name", r->previous_request))
