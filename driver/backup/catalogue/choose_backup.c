@@ -418,6 +418,12 @@ static int check_history(const struct dc_catalogue *c, const struct dc_backup_cr
                    w->own_latest);
 }
 
+static bool is_candidate(const struct dc_backup *b, const struct dc_backup_criteria *w)
+{
+    return b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule) &&
+           (w->as_of_s <= 0 || b->time_s <= w->as_of_s);
+}
+
 static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *w,
                        struct dc_backup **ret, struct dc_err *err)
 {
@@ -427,8 +433,7 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
     for (size_t i = count_up_to(c, w->up_to); !*ret && i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
 
-        if (!b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule) ||
-            (w->as_of_s > 0 && b->time_s > w->as_of_s))
+        if (!is_candidate(b, w))
             continue;
         if ((lacking ? read_with_gap(c, w, b, err) : dc_catalogue_read(c, b, err)) != 0)
             return -1;

@@ -44,7 +44,7 @@ struct dir_scout {
 /* One thread's buffers. */
 struct scouting {
     struct dir_trail trail;
-    alignas(struct dirent64) char entries[NAMES_BYTES];
+    _Alignas(struct dirent64) char entries[NAMES_BYTES];
     const char *children[ENTRIES_MAX];
 };
 

@@ -215,6 +215,14 @@ static void take_capture(const Decant__V1alpha1__VolumeCapture *from, struct dc_
             .len = changes->bitmap.len};
 }
 
+static enum dc_read_back_mode choose_read_back(
+    const Decant__V1alpha1__StartExportRequest *export)
+{
+    if (dc_request_get_chain(export))
+        return DC_READ_BACK_SAMPLE;
+    return export->push->read_back ? DC_READ_BACK_ALL : DC_READ_BACK_NOTHING;
+}
+
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
@@ -230,9 +238,7 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                                 .changes_since = since[0] ? since : NULL,
                                 .memory_bytes = DC_PUSH_BUFFER_BYTES,
                                 .to = req->destination,
-                                .read_back = chain                     ? DC_READ_BACK_SAMPLE
-                                             : export->push->read_back ? DC_READ_BACK_ALL
-                                                                       : DC_READ_BACK_NOTHING,
+                                .read_back = choose_read_back(export),
                                 .max_tries = MAX_TRIES,
                                 .stopped = is_stopped,
                                 .abandoned = is_abandoned,

@@ -376,6 +376,7 @@ TEST_WITH(a_listed_object_takes_little_memory, open_remote, close_remote)
     dc_catalogue_foreach (c, b)
         b->cached_objects = b > c->backups + c->n - 3 ? json_object() : NULL;
     dc_autofree void *cache = dc_summary_make(c, &len);
+    assert_non_null(cache);
     assert_in_range(len, 1, 256 * DC_KIB);
 }
 

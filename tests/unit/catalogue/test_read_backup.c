@@ -132,6 +132,8 @@ static const struct bucket_row only_an_intact_backup_is_good[] = {
     {"its base is truncated",
      "size Mon/disk.zst 999; problem=1000 bytes long, but its size is 999",
      "damaged needs=Mon"},
+    {"its base is empty", "size Mon/disk.zst 0; problem=but its size is 0",
+     "damaged needs=Mon"},
     {"its base is archived", "archive Mon/disk.zst", "archived good needs=Mon"},
     {"a bucket's listing is complete", "erase Mon/disk.zst; fail stat * INTERNAL",
      "damaged needs=Mon"},
