@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/digest_file.h - computes the digest of an exported file, and builds its offset maps on
- * the first pass.
+ * export/digest_file.h - reads a whole exported file, to compute its digest or to build the
+ * maps that make it readable at any offset.
+ *
+ * Only one thread may call these functions, but others may read concurrently. The cancel hook
+ * of a raw digest may call them too, and the raw digest then continues where it was.
  */
 #pragma once
 #include "base/crypto/digest.h"
 #include "export/exported_file.h"
 
 /*
- * Reads the whole file and writes its "sha256:HEX". A raw pass makes the qcow2 format readable,
- * and a compressed format becomes readable after its own pass. Only one thread may call this at
- * a time, but others may read concurrently.
+ * Finds the clusters that contain data, which makes the qcow2 format readable. Skips holes,
+ * hashes nothing, and continues where an earlier or unfinished pass over the raw disk ended.
+ */
+int dc_exported_map_data(struct dc_exported_disk *e, const struct dc_export_cancel_hook *watch,
+                         struct dc_err *err);
+/*
+ * Reads the whole file and writes its "sha256:HEX". Afterwards, the format is readable. A raw
+ * digest has to hash every hole, and also builds the data map.
  */
 int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
                        const struct dc_export_cancel_hook *watch, char ret[DC_DIGEST_TEXT],

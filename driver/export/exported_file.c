@@ -94,6 +94,7 @@ void dc_exported_close(struct dc_exported_disk *e)
     dc_qcow2_layout_done(&e->qcow2);
     dc_data_map_done(&e->map);
     dc_tree_cuts_done(&e->cuts);
+    e->marked_bytes = 0;
     e->mapped = false;
     for (unsigned i = 0; i < DC_EXPORT_FORMATS; i++) {
         dc_packed_map_done(&e->packed[i].map);

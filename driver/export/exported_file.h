@@ -56,6 +56,7 @@ struct dc_exported_disk {
      * afterwards.
      */
     struct dc_data_map map;
+    uint64_t marked_bytes; /* The start of the disk that `map` covers so far. */
     struct dc_qcow2_layout qcow2;
     _Atomic bool mapped;
     struct dc_packed_disk packed[DC_EXPORT_FORMATS];
@@ -64,7 +65,7 @@ struct dc_exported_disk {
      * last are DC_PACKING_PIECE bytes.
      */
     struct dc_tree_cuts cuts;
-    /* The progress of the latest dc_exported_digest() in bytes. Any thread may read it. */
+    /* The progress of the latest pass over the file, in bytes. Any thread may read it. */
     _Atomic uint64_t scanned, scan_total;
 };
 

@@ -139,13 +139,7 @@ static int read_plain(const struct dc_disk_file *f, uint64_t *at, void *to, size
 int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_cancel_hook *watch,
                        struct dc_err *err)
 {
-    char digest[DC_DIGEST_TEXT];
-
-    if (!f->begun && f->format == DC_EXPORT_QCOW2 &&
-        dc_exported_digest(&f->disk, DC_EXPORT_RAW, watch, digest, err) != 0)
-        return -1;
-    f->begun = true;
-    return 0;
+    return f->format == DC_EXPORT_QCOW2 ? dc_exported_map_data(&f->disk, watch, err) : 0;
 }
 
 int dc_disk_file_read(void *arg, const struct dc_export_cancel_hook *watch, void *to,

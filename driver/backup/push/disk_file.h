@@ -21,7 +21,6 @@ size_t dc_piece_cursor_read(struct dc_piece_cursor *c, void *to, size_t cap);
 struct dc_disk_file {
     struct dc_exported_disk disk;
     enum dc_export_format format;
-    bool begun;
     uint64_t at; /* The next byte offset in an uncompressed format. */
     /* For a compressed format. Zeroed until dc_disk_file_start_compressors(). */
     struct dc_compressors *compressors;
@@ -48,7 +47,7 @@ void dc_disk_file_close(struct dc_disk_file *f); /* Accepts a zeroed struct. */
 /* Returns an upper bound on the file's size. */
 uint64_t dc_disk_file_max_size(const struct dc_disk_file *f);
 /*
- * Prepares for reading, which for qcow2 means scanning the whole disk. The first read calls
+ * Prepares for reading, which for qcow2 means scanning the disk's data. The first read calls
  * this implicitly. Afterwards dc_exported_size() is valid for uncompressed formats.
  */
 int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_cancel_hook *watch,

@@ -113,23 +113,31 @@ static void report_state(const struct dc_served_export *e)
     dc_job_export_progress(e->agent->table, e->job, &now);
 }
 
-/* Returns the next format that needs a digest, or DC_EXPORT_FORMATS if there is none. */
+/*
+ * Returns the next format that needs a digest, or DC_EXPORT_FORMATS if there is none. The raw
+ * disk comes last: no download depends on its digest to start, and its holes must be hashed.
+ */
 static enum dc_export_format find_missing_digest(struct dc_served_exports *all,
                                                  const struct dc_served_export *e)
 {
-    unsigned i = 0;
+    enum dc_export_format found = DC_EXPORT_FORMATS;
 
     dc_monitor_lock(&all->monitor);
-    while (i < DC_EXPORT_FORMATS && (!e->wanted[i] || e->digest[i][0]))
-        i++;
+    for (unsigned i = 0; i < DC_EXPORT_FORMATS; i++)
+        if (e->wanted[i] && !e->digest[i][0] &&
+            (found == DC_EXPORT_FORMATS || found == DC_EXPORT_RAW))
+            found = (enum dc_export_format)i;
     dc_monitor_unlock(&all->monitor);
-    return (enum dc_export_format)i;
+    return found;
 }
+
+static bool yield_to_other_formats(void *arg, struct dc_err *err);
 
 static int compute_digest(struct dc_served_export *e, enum dc_export_format format,
                           struct dc_err *err)
 {
-    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = e};
+    const struct dc_export_cancel_hook watch = {
+        .stopped = format == DC_EXPORT_RAW ? yield_to_other_formats : is_stopped, .arg = e};
     struct dc_served_exports *all = &e->agent->served_exports;
     char digest[DC_DIGEST_TEXT];
 
@@ -140,6 +148,16 @@ static int compute_digest(struct dc_served_export *e, enum dc_export_format form
     dc_monitor_unlock(&all->monitor);
     report_state(e);
     return 0;
+}
+
+/* The cancel hook of the raw digest, which pauses while another format is prepared. */
+static bool yield_to_other_formats(void *arg, struct dc_err *err)
+{
+    struct dc_served_export *e = arg;
+    const enum dc_export_format format = find_missing_digest(&e->agent->served_exports, e);
+
+    return (format != DC_EXPORT_RAW && compute_digest(e, format, err) != 0) ||
+           is_stopped(e, err);
 }
 
 static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
@@ -212,7 +230,7 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
     struct dc_served_export e = {
         .agent = agent, .job = job, .volume = volume, .serve = req->export->serve};
 
-    e.wanted[DC_EXPORT_RAW] = true;
+    e.wanted[DC_EXPORT_RAW] = true; /* For the export's status and its generated manifests. */
     if (!from || dc_remote_volume_open(agent, job, from,
                                        DECANT__V1ALPHA1__CONTENT_OPERATION__CONTENT_OPEN,
                                        &e.remote, err) == 0)

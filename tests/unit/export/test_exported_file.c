@@ -351,6 +351,69 @@ TEST(digest_can_be_cancelled_and_changes_are_detected)
     dc_exported_close(&e);
 }
 
+static bool count_calls(void *arg, struct dc_err *err)
+{
+    (void)err;
+    ++*(int *)arg;
+    return false;
+}
+
+/* The cancel hook is called for each MiB that is read or hashed. */
+TEST(holes_cost_nothing_in_qcow2)
+{
+    const struct shape huge = {"huge", 64 * DC_GIB, {{0, 512}, {40 * DC_GIB, 70000}}};
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+    char digest[DC_DIGEST_TEXT];
+    int calls = 0;
+    const struct dc_export_cancel_hook counter = {.stopped = count_calls, .arg = &calls};
+
+    make_disk(&huge, path_of("disk.img"));
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_digest(&e, DC_EXPORT_QCOW2, &counter, digest, &err), 0);
+    assert_in_range(calls, 3, 5);
+    assert_int_equal(e.map.data, 3);
+    dc_exported_close(&e);
+}
+
+struct interruption {
+    struct dc_exported_disk *exported;
+    int calls_left;
+    char digest[DC_DIGEST_TEXT];
+};
+
+static bool digest_qcow2(void *arg, struct dc_err *err)
+{
+    struct interruption *i = arg;
+
+    return i->calls_left-- == 0 &&
+           dc_exported_digest(i->exported, DC_EXPORT_QCOW2, &watch, i->digest, err) != 0;
+}
+
+TEST(raw_digest_can_pause_for_qcow2_at_any_point)
+{
+    char raw[DC_DIGEST_TEXT], qcow2[DC_DIGEST_TEXT], digest[DC_DIGEST_TEXT];
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+
+    make_disk(&shapes[3], path_of("disk.img"));
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &watch, raw, &err), 0);
+    assert_int_equal(dc_exported_digest(&e, DC_EXPORT_QCOW2, &watch, qcow2, &err), 0);
+    dc_exported_close(&e);
+    for (int calls = 0; calls < 5; calls++) {
+        struct interruption i = {.exported = &e, .calls_left = calls};
+        const struct dc_export_cancel_hook hook = {.stopped = digest_qcow2, .arg = &i};
+
+        assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+        assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &hook, digest, &err), 0);
+        assert_string_equal(digest, raw);
+        assert_string_equal(i.digest, qcow2);
+        assert_int_equal(e.scanned, e.disk.size);
+        dc_exported_close(&e);
+    }
+}
+
 TEST(directory_is_a_disk_only_if_nothing_is_lost)
 {
     const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
