@@ -91,6 +91,29 @@ TEST(every_compression_fills_a_device)
     free(image);
 }
 
+TEST(skipped_frames_of_zeros_replace_the_old_data_of_a_device)
+{
+    enum { FRAME = 256 * 1024 };
+    char *image = t_image_new(IMAGE_BYTES, false);
+    struct t_device d;
+
+    if (!t_device_open(&d, DEVICE_BYTES, 512)) {
+        free(image);
+        skip_without("a loop device");
+    }
+    memset(image + FRAME, 0, 10 * FRAME);
+    for (size_t i = 0; i < 2; i++) {
+        struct t_packed frames = {0};
+
+        for (size_t at = 0; at < IMAGE_BYTES; at += FRAME)
+            packs[i](&frames, image + at, DC_MIN(IMAGE_BYTES - at, FRAME));
+        fill_device(&d, &frames, image);
+        free(frames.data);
+    }
+    t_device_close(&d);
+    free(image);
+}
+
 struct place {
     char dir[64], path[96];
 };

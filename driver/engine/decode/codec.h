@@ -7,6 +7,12 @@
 
 #include "decode/decode.h"
 
+/* A series of identical frames that contain only zeros. */
+struct dc_zero_run {
+    size_t frames;
+    struct dc_stream_point frame; /* The size of each, before and after decompression. */
+};
+
 /*
  * A codec's input and output buffers. Each step advances the pointers and reduces the counts.
  */
@@ -20,6 +26,12 @@ struct dc_codec_io {
      * after the end of the frame. It is then called again, even without input.
      */
     size_t held_input;
+    /*
+     * If the caller sets `accepts_zeros`, a step that returns DC_CODEC_BETWEEN may end with a
+     * run of zeros, which it does not write.
+     */
+    bool accepts_zeros;
+    struct dc_zero_run zeros;
 };
 
 enum dc_codec_status {

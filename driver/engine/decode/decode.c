@@ -42,9 +42,14 @@ static const struct signature {
     {"\x1f\x8b\x08\x04", 4, DC_CORRUPT}, /* A bgzip member. */
 };
 
+#define HOLE_ALIGNMENT (4 * DC_KIB) /* Required by `dc_span.whole_holes`. */
+/* Holes end at multiples of this size, where a backup's blocks begin and a restore can resume. */
+#define HOLE_MAX_BYTES DC_GIB
+
 struct out {
     struct dc_span span;
     size_t have;
+    uint64_t hole; /* If not 0, the buffer is unused and stands for this many zeros. */
     struct dc_stream_point frame_end; /* The last boundary up to the end of this buffer. */
 };
 
@@ -62,7 +67,9 @@ struct decode {
     struct dc_memory_charge window;
     uint64_t used, made;  /* Offsets in the input and the output. */
     uint64_t wanted_from; /* Output before this offset is discarded. */
+    /* The last boundary that the codec has passed. From `made` to there, the output is zeros. */
     struct dc_stream_point frame_end;
+    struct dc_stream_point zero_frame; /* The size of each frame in those zeros. */
     enum dc_codec_status status;
     bool holds_input;        /* The last step ended a frame, and the codec has later input. */
     uint64_t trailing_bytes; /* Trailing bytes seen, not counting leading zeros. */
@@ -151,46 +158,108 @@ static enum dc_codec_status run_codec(struct decode *d, struct dc_codec_io *io,
     return where;
 }
 
+static uint64_t count_pending_zeros(const struct decode *d)
+{
+    return d->frame_end.out - DC_MIN(d->frame_end.out, d->made);
+}
+
+/* Returns the last frame boundary within the output so far. */
+static struct dc_stream_point find_last_frame_end(const struct decode *d)
+{
+    const uint64_t pending = count_pending_zeros(d);
+    const uint64_t frames = pending > 0 ? (pending - 1) / d->zero_frame.out + 1 : 0;
+
+    return (struct dc_stream_point){.in = d->frame_end.in - frames * d->zero_frame.in,
+                                    .out = d->frame_end.out - frames * d->zero_frame.out};
+}
+
+static uint64_t count_unwanted_bytes(const struct decode *d)
+{
+    return d->wanted_from - DC_MIN(d->wanted_from, d->made);
+}
+
+static bool is_complete(const struct out *out)
+{
+    return out->have == out->span.cap || out->hole > 0;
+}
+
 /* Returns true if the codec has input, the end of input or pending output to process. */
 static bool has_codec_work(const struct decode *d)
 {
-    return d->input.len > 0 || d->input.ended || d->full || d->holds_input;
+    return d->input.len > 0 || d->input.ended || d->full || d->holds_input ||
+           count_pending_zeros(d) > 0;
 }
 
-/*
- * Runs one codec step. Call with the lock held, which is released while the codec runs. Returns
- * true if an input buffer became free.
- */
-static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
+/* Outputs some of the pending zeros: as a hole if the caller allows it, or else as bytes. */
+static void output_zeros(struct decode *d, struct out *out)
+{
+    const uint64_t unwanted = count_unwanted_bytes(d), pending = count_pending_zeros(d);
+    uint64_t len = dc_align_down(DC_MIN(pending, HOLE_MAX_BYTES - d->made % HOLE_MAX_BYTES),
+                                 HOLE_ALIGNMENT);
+
+    if (unwanted > 0) {
+        len = DC_MIN(unwanted, pending);
+    } else if (out->span.whole_holes && out->have == 0 && len > 0) {
+        out->hole = len;
+    } else {
+        len = DC_MIN(pending, (uint64_t)(out->span.cap - out->have));
+        memset((char *)out->span.buf + out->have, 0, (size_t)len);
+        out->have += (size_t)len;
+    }
+    d->made += len;
+}
+
+/* Passes the oldest input to the codec. Returns the number of bytes that it has taken. */
+static size_t output_data(struct decode *d, struct out *out, const struct input_queue_piece *p,
+                          bool is_last, struct dc_err *err)
 {
     /* The libraries do pointer arithmetic even on empty input, so avoid NULL. */
     static const uint8_t nothing[1];
-    const struct input_queue_piece *p = input_queue_front(&d->input);
-
-    d->finished = !p && d->input.ended && !d->full && !d->holds_input &&
-                  (d->status == DC_CODEC_BETWEEN || d->status == DC_CODEC_TRAILING);
-    if (d->finished)
-        return false;
-
     struct dc_codec_io io = {.in = p ? p->data + p->used : nothing,
                              .in_left = p ? p->len - p->used : 0,
                              .out = (uint8_t *)out->span.buf + out->have,
                              .out_left = out->span.cap - out->have,
-                             .last = input_queue_is_last(&d->input)};
-    const uint64_t unwanted = d->wanted_from - DC_MIN(d->wanted_from, d->made);
-    size_t before = io.in_left;
+                             .last = is_last,
+                             .accepts_zeros = true};
+    const uint64_t unwanted = count_unwanted_bytes(d);
+    const size_t before = io.in_left;
+
     if (unwanted > 0)
         io.out_left = (size_t)DC_MIN(unwanted, (uint64_t)io.out_left);
-    dc_monitor_unlock(&d->input.monitor);
     d->status = run_codec(d, &io, err);
-    dc_monitor_lock(&d->input.monitor);
     if (unwanted == 0)
         out->have = out->span.cap - io.out_left;
     d->holds_input = d->status == DC_CODEC_BETWEEN && io.held_input > 0;
-    if (d->status == DC_CODEC_BETWEEN)
-        d->frame_end = (struct dc_stream_point){d->used - io.held_input, d->made};
-    out->frame_end = d->frame_end;
-    return input_queue_consume(&d->input, before - io.in_left);
+    if (d->status == DC_CODEC_BETWEEN) {
+        d->frame_end.in = d->used - io.held_input;
+        d->frame_end.out = d->made + io.zeros.frames * io.zeros.frame.out;
+        d->zero_frame = io.zeros.frame;
+    }
+    return before - io.in_left;
+}
+
+/*
+ * Produces some output. Call with the lock held, which is released meanwhile. Returns true if an
+ * input buffer became free.
+ */
+static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
+{
+    const struct input_queue_piece *p = input_queue_front(&d->input);
+    const bool is_last = input_queue_is_last(&d->input), has_zeros = count_pending_zeros(d) > 0;
+    size_t used = 0;
+
+    d->finished = !p && d->input.ended && !d->full && !d->holds_input && !has_zeros &&
+                  (d->status == DC_CODEC_BETWEEN || d->status == DC_CODEC_TRAILING);
+    if (d->finished)
+        return false;
+    dc_monitor_unlock(&d->input.monitor);
+    if (has_zeros)
+        output_zeros(d, out);
+    else
+        used = output_data(d, out, p, is_last, err);
+    dc_monitor_lock(&d->input.monitor);
+    out->frame_end = find_last_frame_end(d);
+    return p && input_queue_consume(&d->input, used);
 }
 
 static struct out *get_output_buffer(struct decode *d, unsigned i)
@@ -209,7 +278,7 @@ static void fill_output_buffers(struct decode *d)
         struct out *out = get_output_buffer(d, d->n_done);
         struct dc_err err = {0};
         bool idle = unpack_step(d, out, &err);
-        bool done = out->have == out->span.cap || (d->finished && out->have > 0);
+        bool done = is_complete(out) || (d->finished && out->have > 0);
 
         d->err = err;
         d->n_done += done;
@@ -237,10 +306,10 @@ static void run_decoder(void *arg, unsigned index)
 
 static void emit_span(struct decode *d, struct dc_span *span, const struct out *out)
 {
-    span->kind = DC_SPAN_DATA;
+    span->kind = out->hole > 0 ? DC_SPAN_ZERO : DC_SPAN_DATA;
     span->off = d->out;
-    span->len = out->have;
-    d->out += out->have;
+    span->len = out->hole + out->have;
+    d->out += span->len;
     d->delivered_frame_end = out->frame_end;
 }
 
@@ -312,7 +381,7 @@ static enum dc_pull pull_async(struct decode *d, struct dc_span *span, struct dc
 /* Decompresses the queued input synchronously. The lock must be held. */
 static void decompress_queued_input(struct decode *d, struct out *out, struct dc_err *err)
 {
-    while (out->have < out->span.cap && !d->finished && err->kind == DC_OK && has_codec_work(d))
+    while (!is_complete(out) && !d->finished && err->kind == DC_OK && has_codec_work(d))
         (void)unpack_step(d, out, err);
 }
 
@@ -322,18 +391,18 @@ static enum dc_pull pull_sync(struct decode *d, struct dc_span *span, struct dc_
     enum dc_pull fed = DC_PULL_SPAN;
 
     assert(d->n_outs == 0); /* Without kept buffers, the thread does not touch the codec. */
-    while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->finished) {
+    while (fed == DC_PULL_SPAN && !is_complete(&out) && err->kind == DC_OK && !d->finished) {
         dc_monitor_lock(&d->input.monitor);
         decompress_queued_input(d, &out, err);
         dc_monitor_unlock(&d->input.monitor);
-        if (out.have < span->cap && err->kind == DC_OK && !d->finished && !d->input.ended)
+        if (!is_complete(&out) && err->kind == DC_OK && !d->finished && !d->input.ended)
             fed = input_queue_fill(&d->input, err);
         if (fed == DC_PULL_END)
             fed = DC_PULL_SPAN; /* The codec must still confirm that its data is complete. */
     }
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
-    if (out.have == 0)
+    if (out.have == 0 && out.hole == 0)
         return d->finished ? DC_PULL_END : DC_PULL_WAIT;
     emit_span(d, span, &out);
     return DC_PULL_SPAN;

@@ -7,7 +7,8 @@
  * and the byte offset, with DC_UNSUPPORTED and the memory needed, or with an upstream error.
  *
  * Buffers that the stage may keep are filled by a separate thread. Others are filled
- * synchronously.
+ * synchronously. With `whole_holes`, repeated zstd frames and gzip members of zeros become zero
+ * spans.
  */
 #pragma once
 #include <stdint.h>

@@ -14,7 +14,7 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "decode/codec.h"
+#include "decode/zero_frame.h"
 
 /* --- Detecting another gzip member --- */
 
@@ -65,6 +65,7 @@ struct gzip {
     enum { GZIP_BETWEEN, GZIP_HEADER, GZIP_BODY } at;
     uint64_t members;             /* Members completed. */
     struct gzip_magic_state seen; /* Progress in matching the next member's magic. */
+    struct zero_frames zero_members;
 };
 
 static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
@@ -126,10 +127,9 @@ static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_er
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status inflate_member(struct gzip *g, struct dc_codec_io *io,
+                                           struct dc_err *err)
 {
-    struct gzip *g = codec;
-
     if (g->at == GZIP_BETWEEN && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (g->at == GZIP_BETWEEN) {
@@ -164,6 +164,22 @@ static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struc
         return DC_CODEC_BETWEEN;
     }
     return DC_CODEC_INSIDE;
+}
+
+static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+{
+    struct gzip *g = codec;
+    const struct dc_codec_io before = *io;
+    const uint64_t members = g->members;
+
+    if (g->at == GZIP_BETWEEN && g->seen.bytes == 0)
+        io->zeros = zero_frames_skip(&g->zero_members, io);
+    g->members += io->zeros.frames;
+    if (io->zeros.frames > 0)
+        return DC_CODEC_BETWEEN;
+    const enum dc_codec_status status = inflate_member(g, io, err);
+    zero_frames_observe(&g->zero_members, &before, io, g->members > members);
+    return status;
 }
 
 static void gzip_close(void *codec)

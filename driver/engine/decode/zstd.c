@@ -29,6 +29,7 @@ struct zstd {
     uint8_t head[HEADER_MAX];
     size_t head_len;
     bool inside; /* A frame is being decompressed. */
+    struct zero_frames zero_frames;
 
     /* Threads take over after a small frame, until they meet one that is too large. */
     enum { THREADS_UNTRIED, THREADS_RUNNING, THREADS_ENDED } threads;
@@ -155,6 +156,7 @@ static enum dc_codec_status stream_frame(struct zstd *z, struct dc_codec_io *io,
     if (dc_memory_grow(z->limits.window, window + DECODER_OVERHEAD, err) != 0)
         return DC_CODEC_FAIL;
 
+    const struct dc_codec_io before = *io;
     ZSTD_inBuffer in = {.src = io->in, .size = io->in_left};
     ZSTD_outBuffer out = {.dst = io->out, .size = io->out_left};
     size_t rc = ZSTD_decompressStream(z->z, &out, &in);
@@ -165,6 +167,7 @@ static enum dc_codec_status stream_frame(struct zstd *z, struct dc_codec_io *io,
 
     if (ZSTD_isError(rc))
         return zstd_fail(z, rc, err);
+    zero_frames_observe(&z->zero_frames, &before, io, rc == 0);
     if (rc > 0)
         return DC_CODEC_INSIDE;
     z->inside = false;
@@ -198,7 +201,10 @@ static enum dc_codec_status step_serially(struct zstd *z, struct dc_codec_io *io
             return status;
     }
     zstd_parallel_free(dc_steal(z->parallel));
-    return stream_frame(z, io, err);
+    if (!z->inside)
+        io->zeros = zero_frames_skip(&z->zero_frames, io);
+    z->frames += io->zeros.frames;
+    return io->zeros.frames > 0 ? DC_CODEC_BETWEEN : stream_frame(z, io, err);
 }
 
 static enum dc_codec_status step_in_parallel(struct zstd *z, struct dc_codec_io *io,
@@ -226,7 +232,7 @@ static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struc
 
     if (z->threads == THREADS_UNTRIED && z->frames > 0 && !z->inside && io->in_left > 0 &&
         zstd_parallel_accepts_frame(z->head, z->head_len)) {
-        z->parallel = zstd_parallel_new(&z->limits);
+        z->parallel = zstd_parallel_new(&z->limits, &z->zero_frames);
         z->threads = z->parallel ? THREADS_RUNNING : THREADS_ENDED;
     }
     return z->threads == THREADS_RUNNING ? step_in_parallel(z, io, err)

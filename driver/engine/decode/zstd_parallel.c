@@ -35,10 +35,12 @@ enum {
 struct job {
     struct dc_pool_work work;
     struct zstd_parallel *owner;
-    size_t in_len;  /* Bytes of whole frames. */
-    size_t out_len; /* Their size after decompression. */
+    size_t in_len;                     /* Bytes of whole frames. */
+    size_t out_len;                    /* Their size after decompression. */
+    struct dc_stream_point last_frame; /* Where the last of them begins. */
     unsigned frames;
-    size_t result; /* What the library returned. */
+    struct dc_zero_run zeros; /* The frames that follow those in `in`. */
+    size_t result;            /* What the library returned. */
     size_t delivered;
     uint8_t in[JOB_BYTES], out[JOB_BYTES];
 };
@@ -46,6 +48,7 @@ struct job {
 struct zstd_parallel {
     struct dc_work_pool pool;
     ZSTD_DCtx *contexts[MAX_THREADS];
+    struct zero_frames *zero_frames;
     /*
      * Running totals of jobs, used modulo `n_jobs` as indexes. Job `started` is being filled.
      */
@@ -91,6 +94,18 @@ static void start_job(struct zstd_parallel *p)
     dc_work_submit(&p->pool, &job->work);
 }
 
+static void observe_last_frame(struct zstd_parallel *p, struct job *job)
+{
+    const struct dc_stream_point start = job->last_frame;
+    const struct dc_codec_io frame = {.in = job->in + start.in,
+                                      .in_left = job->in_len - (size_t)start.in,
+                                      .out = job->out + start.out,
+                                      .out_left = job->out_len - (size_t)start.out};
+
+    if (job->frames > 0 && job->result == job->out_len)
+        zero_frames_observe(p->zero_frames, &frame, &(struct dc_codec_io){0}, true);
+}
+
 static enum zstd_parallel_status deliver_oldest_job(struct zstd_parallel *p,
                                                     struct dc_codec_io *io)
 {
@@ -106,10 +121,14 @@ static enum zstd_parallel_status deliver_oldest_job(struct zstd_parallel *p,
     job->delivered += len;
     if (job->delivered < job->result)
         return ZSTD_PARALLEL_INSIDE;
-    p->held_input -= job->in_len;
-    p->frames += job->frames;
+    observe_last_frame(p, job);
+    io->zeros = job->zeros;
+    p->held_input -= job->in_len + job->zeros.frames * job->zeros.frame.in;
+    p->frames += job->frames + job->zeros.frames;
     p->delivered++;
     job->in_len = job->out_len = job->delivered = job->frames = 0;
+    job->zeros.frames = 0;
+    job->last_frame = (struct dc_stream_point){0};
     return ZSTD_PARALLEL_BETWEEN;
 }
 
@@ -152,11 +171,27 @@ static void take_frame(struct zstd_parallel *p, struct dc_codec_io *io)
         return;
     consume_input(p, io, frame_len - p->partial_len);
     p->partial_len = 0;
+    job->last_frame = (struct dc_stream_point){.in = job->in_len, .out = job->out_len};
     job->in_len += frame_len;
     job->out_len += (size_t)ZSTD_getFrameContentSize(frame, len);
     job->frames++;
     if (DC_MAX(job->in_len, job->out_len) >= JOB_MIN_BYTES)
         start_job(p);
+}
+
+/* Ends the job that is being filled with a run of zeros, if the input begins with one. */
+static bool take_zero_frames(struct zstd_parallel *p, struct dc_codec_io *io)
+{
+    struct job *job = get_job(p, p->started);
+
+    if (p->partial_len > 0)
+        return false;
+    job->zeros = zero_frames_skip(p->zero_frames, io);
+    if (job->zeros.frames == 0)
+        return false;
+    p->held_input += job->zeros.frames * job->zeros.frame.in;
+    start_job(p);
+    return true;
 }
 
 static bool has_job_to_fill(const struct zstd_parallel *p)
@@ -167,7 +202,8 @@ static bool has_job_to_fill(const struct zstd_parallel *p)
 static enum zstd_parallel_status run_step(struct zstd_parallel *p, struct dc_codec_io *io)
 {
     while (io->in_left > 0 && !p->has_declined && has_job_to_fill(p))
-        take_frame(p, io);
+        if (!take_zero_frames(p, io))
+            take_frame(p, io);
     const bool has_ended = p->has_declined || (io->last && io->in_left == 0);
     if (has_ended && has_job_to_fill(p) && get_job(p, p->started)->frames > 0)
         start_job(p);
@@ -224,7 +260,8 @@ static unsigned reserve_threads(const struct dc_codec_limits *limits)
     return 0;
 }
 
-struct zstd_parallel *zstd_parallel_new(const struct dc_codec_limits *limits)
+struct zstd_parallel *zstd_parallel_new(const struct dc_codec_limits *limits,
+                                        struct zero_frames *zero_frames)
 {
     const unsigned threads = limits->threads >= MIN_PROCESSORS ? reserve_threads(limits) : 0;
     struct zstd_parallel *p =
@@ -233,6 +270,7 @@ struct zstd_parallel *zstd_parallel_new(const struct dc_codec_limits *limits)
 
     if (!p)
         return NULL;
+    p->zero_frames = zero_frames;
     p->n_jobs = threads + SPARE_JOBS;
     p->partial = p->jobs[0].in;
     while (contexts < threads && (p->contexts[contexts] = ZSTD_createDCtx()))

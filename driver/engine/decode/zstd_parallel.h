@@ -4,7 +4,7 @@
  * several threads.
  */
 #pragma once
-#include "decode/codec.h"
+#include "decode/zero_frame.h"
 
 struct zstd_parallel;
 
@@ -18,8 +18,9 @@ enum zstd_parallel_status {
 
 /* Returns true if the header is that of a frame that can be decompressed in parallel. */
 bool zstd_parallel_accepts_frame(const uint8_t *header, size_t len);
-/* Returns NULL if there are too few processors or too little memory. */
-struct zstd_parallel *zstd_parallel_new(const struct dc_codec_limits *limits);
+/* Returns NULL if there are too few processors or too little memory. Borrows `zero_frames`. */
+struct zstd_parallel *zstd_parallel_new(const struct dc_codec_limits *limits,
+                                        struct zero_frames *zero_frames);
 void zstd_parallel_free(struct zstd_parallel *p); /* Accepts NULL. */
 
 /* Like a codec's step. The input of the first call must begin with a frame. */

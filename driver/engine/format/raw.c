@@ -107,6 +107,7 @@ static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
                                     struct dc_err *err)
 {
     assert(span->cap <= f->block);
+    span->whole_holes = true;
     enum dc_pull got = dc_stage_pull(f->st.up, span, err);
 
     if (got != DC_PULL_SPAN)

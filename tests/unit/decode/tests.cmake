@@ -11,3 +11,4 @@ decant_test(unit decode_kept
 decant_test(unit deflate64 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/pack.c LINK stages_of_tests decant_decode)
 decant_test(unit bzip2_parallel LINK stages_of_tests decant_decode)
 decant_test(unit zstd_parallel LINK stages_of_tests decant_decode)
+decant_test(unit zero_frames SOURCES ${decode_pack} LINK stages_of_tests decant_decode decant_format)
