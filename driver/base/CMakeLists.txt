@@ -8,6 +8,7 @@ decant_library(base CONVERSION
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
         system/cgroup.c system/memory.c system/part_file.c system/sandbox_broker.c system/thread.c
         system/required_memory.c system/small_file.c system/spawn.c system/work_pool.c
+        system/device_reader.c system/read_pool.c
         text/base64.c text/buf.c text/json.c text/normalize_text.c text/pasted_key.c text/text.c
         text/hex.c text/pax_records.c text/text_list.c text/uid_name.c
         time/backoff.c time/clock.c time/duration.c time/retention.c time/time_zone.c

@@ -15,6 +15,7 @@
 #include "archive/safe_paths.h"
 #include "archive/virtual_tar.h"
 #include "base/num.h"
+#include "base/system/device_reader.h"
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
@@ -141,6 +142,7 @@ static int open_volume(const char *path, const struct dc_tree_opener *opener,
     struct dc_export_disk d = {.fd = fd, .content = image.content};
     if (init_from_stat(&d, &st, err) != 0)
         return -1;
+    d.device = dc_device_reader_open(path, fd, NULL, 0);
     (void)dc_steal_fd(&fd);
     *ret = d;
     return 0;
@@ -187,11 +189,38 @@ int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *ope
 
 void dc_export_disk_close(struct dc_export_disk *d)
 {
+    dc_device_reader_close(dc_steal(d->device));
     dc_close_at(&d->fd);
     if (d->remote)
         d->tree = NULL;
     dc_tree_reader_close_at(&d->tree);
     dc_remote_disk_close(dc_steal(d->remote));
+}
+
+/* Reads from a file or device. */
+static int read_local(const struct dc_export_disk *d, uint64_t off, void *to, size_t len,
+                      bool is_isolated, struct dc_err *err)
+{
+    struct dc_device_request rest = {
+        .off = off, .len = len, .to = to, .limit = is_isolated ? off + len : d->size};
+    size_t done;
+
+    while ((done = dc_device_reader_take(d->device, &rest, NULL)) > 0) {
+        rest.off += done;
+        rest.len -= done;
+        rest.to = (char *)rest.to + done;
+    }
+    /* Pages that are requested like this do not start the kernel's own read-ahead. */
+    if (is_isolated && rest.len > 0)
+        (void)posix_fadvise(d->fd, (off_t)rest.off, (off_t)rest.len, POSIX_FADV_WILLNEED);
+    done = dc_file_read_at(d->fd, rest.to, rest.len, rest.off);
+    if (done == rest.len)
+        return 0;
+    if (errno == 0)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "the disk ends at byte %" PRIu64 ", but its earlier size was %" PRIu64,
+                       rest.off + done, d->size);
+    return dc_fail(err, DC_DEVICE, errno, "read the volume at %" PRIu64, rest.off + done);
 }
 
 int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, size_t len,
@@ -202,14 +231,7 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
     if (d->tree)
         return d->tree->ops->read(d->tree, off, to, len, err) == 0 ? 0
                                                                    : tree_mark_read_error(err);
-    size_t done = dc_file_read_at(d->fd, to, len, off);
-    if (done == len)
-        return 0;
-    if (errno == 0)
-        return dc_fail(err, DC_CHANGED, 0,
-                       "the disk ends at byte %" PRIu64 ", but its earlier size was %" PRIu64,
-                       off + done, d->size);
-    return dc_fail(err, DC_DEVICE, errno, "read the volume at %" PRIu64, off + done);
+    return read_local(d, off, to, len, false, err);
 }
 
 int dc_export_disk_read_isolated(const struct dc_export_disk *d, uint64_t off, void *to,
@@ -221,10 +243,13 @@ int dc_export_disk_read_isolated(const struct dc_export_disk *d, uint64_t off, v
         return dc_tar_file_read_isolated(d->tree->tar, off, to, len, err) == 0
                    ? 0
                    : tree_mark_read_error(err);
-    /* Pages that are requested like this do not start the kernel's own read-ahead. */
-    if (!d->tree)
-        (void)posix_fadvise(d->fd, (off_t)off, (off_t)len, POSIX_FADV_WILLNEED);
-    return dc_export_disk_read(d, off, to, len, err);
+    return d->tree ? dc_export_disk_read(d, off, to, len, err)
+                   : read_local(d, off, to, len, true, err);
+}
+
+void dc_export_disk_expect_rereads(const struct dc_export_disk *d)
+{
+    dc_device_reader_disable(d->device);
 }
 
 uint64_t dc_export_disk_hole_length(const struct dc_export_disk *d, uint64_t off)

@@ -19,6 +19,8 @@ struct dc_export_disk {
     int fd;                        /* -1 for a directory tree or a remote volume. */
     struct dc_remote_disk *remote; /* NULL unless the volume is read through a channel. */
     struct dc_tree_reader *tree;   /* NULL unless the source is a directory tree. */
+    /* NULL unless the source is a block device that supports direct I/O. */
+    struct dc_device_reader *device;
     uint64_t size;
     uint64_t live_entries; /* As in struct dc_volume_info. */
     bool regular;          /* The source is a regular file, so it has holes and an mtime. */
@@ -49,6 +51,11 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
 /* The same for a range whose neighbours are not needed, so nothing is read ahead. */
 int dc_export_disk_read_isolated(const struct dc_export_disk *d, uint64_t off, void *to,
                                  size_t len, struct dc_err *err);
+/*
+ * Announces that data will be read again soon after its first read. A device is read through
+ * the page cache from then on, so that the storage has to deliver the data only once.
+ */
+void dc_export_disk_expect_rereads(const struct dc_export_disk *d);
 /*
  * Returns the length of the hole at off, or 0 if there is data or holes cannot be detected. off
  * must be less than the size.

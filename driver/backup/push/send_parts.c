@@ -85,6 +85,8 @@ static void resize_part_pool(struct dc_bucket_push *p)
     p->n_held = (unsigned)(keeps ? DC_MIN(fit, wanted) : wanted);
     if (dc_push_is_live(p))
         p->n_held = fit < 2 ? SPILLED_PARTS : (unsigned)DC_MIN(fit, wanted);
+    if (!keeps)
+        dc_export_disk_expect_rereads(&p->file.disk.disk);
     dc_part_reader_set_parts(p->reader, p->n_held, keeps || dc_push_is_live(p));
 }
 

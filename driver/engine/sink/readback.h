@@ -6,7 +6,7 @@
  * dropped first, although the kernel may keep some pages (tmpfs files, or pages used by
  * others).
  *
- * Several threads read with one buffer each, skipping holes in files. Call these functions only
+ * Several reads are in flight, and holes in files are skipped. Call these functions only
  * from the event loop's thread.
  */
 #pragma once
@@ -19,7 +19,7 @@ struct dc_readback;
 struct dc_readback_events {
     /*
      * Required. Called exactly once on the event loop, with DC_OK, DC_DEVICE (mismatch or read
-     * error) or DC_CANCELLED. By then the read-back is freed and has stopped using the target.
+     * error), DC_NO_MEMORY or DC_CANCELLED. By then the read-back is freed and has stopped using the target.
      */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;

@@ -4,7 +4,8 @@
  *
  * Reads are blocking. Holes in sparse files are returned as zero spans without being read. A
  * file's size and modification time are checked at the end of each range to detect changes.
- * Concurrent writes to a block device are not detected.
+ * Long ranges of a block device are read ahead with direct I/O. Concurrent writes to a device
+ * are not detected.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,11 +20,13 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/device_reader.h"
 #include "base/system/files.h"
 #include "base/system/sandbox_broker.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "location/source_kinds.h"
+#include "source/http/parallel_ranges.h"
 #include "source/source.h"
 
 /* --- Finding holes in sparse files --- */
@@ -114,6 +117,7 @@ struct source_file {
     bool is_head;
     enum dc_source_kind kind;
     struct source_extents extents;
+    struct dc_device_reader *device; /* May be NULL. */
 };
 
 /*
@@ -182,6 +186,14 @@ static enum dc_pull file_pull(struct dc_stage *st, struct dc_span *span, struct 
         return emit_span(s, span, DC_SPAN_ZERO,
                          dc_source_zero_span_length(span, DC_MIN(run, s->end) - s->pos), err);
     want = DC_MIN(want, run - s->pos);
+
+    const struct dc_device_request req = {
+        .off = s->pos, .len = want, .to = span->buf, .limit = s->end};
+    bool is_zero = false;
+    const size_t taken = dc_device_reader_take(s->device, &req, &is_zero);
+    if (taken > 0)
+        return emit_span(s, span, is_zero ? DC_SPAN_ZERO : DC_SPAN_DATA, taken, err);
+
     ssize_t n = pread(s->fd, span->buf, want, (off_t)s->pos);
     if (n < 0 && errno == EINTR)
         return file_pull(st, span, err);
@@ -218,6 +230,7 @@ static void file_close(struct dc_stage *st)
 {
     struct source_file *s = (struct source_file *)st;
 
+    dc_device_reader_close(s->device);
     dc_close_at(&s->fd);
     free(s);
 }
@@ -263,6 +276,18 @@ static int open_path(const struct dc_source_spec *spec)
     return dc_broker_open_source(spec->url, O_NONBLOCK);
 }
 
+/* A device's read-ahead uses the memory that a download would have for parallel ranges. */
+static struct dc_device_reader *open_device_reader(const char *path, int fd,
+                                                   const struct dc_source_options *options)
+{
+    const struct dc_parallel_ranges *ranges = options->parallel_ranges;
+
+    if (options->head_bytes > 0)
+        return NULL;
+    return dc_device_reader_open(path, fd, options->memory,
+                                 ranges ? ranges->account_limit : UINT64_MAX);
+}
+
 /* A file source never returns DC_PULL_WAIT, so it needs no loop or waker. */
 int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         const struct dc_source_options *options, struct dc_waker waker,
@@ -299,6 +324,7 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     s->end = options->head_bytes ? DC_MIN(options->head_bytes, info.served_bytes)
                                  : info.served_bytes;
     s->is_head = s->end < info.served_bytes;
+    s->device = open_device_reader(spec->url, s->fd, options);
     (void)posix_fadvise(s->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     *ret = &s->src;
     return 0;

@@ -100,6 +100,8 @@ void dc_changed_blocks_skip_known(struct dc_changed_blocks *c, struct dc_known_b
 {
     c->known = known;
     c->first_pass.only = &known->needed;
+    if (c->layout.size > 1) /* Nearly every block that is read then needs a second pass. */
+        dc_export_disk_expect_rereads(&c->file->disk.disk);
     dc_compressors_set_zeros(c->file->compressors, &known->zeros);
 }
 
