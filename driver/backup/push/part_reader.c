@@ -111,14 +111,15 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
     size_t got = STEP;
 
     p->len = 0;
-    p->md5[0] = '\0';
+    p->digest[0] = p->md5[0] = '\0';
     if (!p->is_buffered)
         p->position = r->file.get_position(r->file.arg);
     if (r->file.begin_metadata)
         r->file.begin_metadata(r->file.arg, p->is_buffered ? NULL : p->data);
     dc_digest_free(dc_steal(*sha256));
     dc_digest_free(dc_steal(*md5));
-    if (dc_digest_new("sha256", sha256, err) != 0 ||
+    const bool needs_sha256 = !r->file.skips_part_digests || !p->is_buffered;
+    if ((needs_sha256 && dc_digest_new("sha256", sha256, err) != 0) ||
         (r->adds_md5 && dc_digest_new_for_store("md5", md5, err) != 0))
         return -1;
     while (p->len < r->part_bytes && got == STEP) {
@@ -133,7 +134,7 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
     p->disk_progress = r->file.get_progress(r->file.arg);
     if (await_hashes(r, err) != 0 || (*md5 && dc_digest_finish(*md5, p->md5, err) != 0))
         return -1;
-    return dc_digest_finish(*sha256, p->digest, err);
+    return *sha256 ? dc_digest_finish(*sha256, p->digest, err) : 0;
 }
 
 static void read_parts(void *arg, unsigned index)

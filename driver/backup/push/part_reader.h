@@ -56,6 +56,8 @@ struct dc_part_file {
     bool md5; /* Compute MD5s from the first part on. */
     /* Do not hash the whole stream. dc_part_reader_digest() then returns "". */
     bool skips_digest;
+    /* Leave the digest of a buffered part empty. The others need it to be read again. */
+    bool skips_part_digests;
     /* Keep the parts, which must all be buffered, in files. See spool_map_buffer(). */
     bool spills;
     const char *spill_dir;

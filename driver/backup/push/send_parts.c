@@ -15,6 +15,7 @@
 #include "decant/log.h"
 #include "push/bucket_push.h"
 #include "push/part_size.h"
+#include "store/directory/directory.h"
 
 enum { CONNECTIONS_FIRST = 4 };
 /* The parts of a live volume that are kept in temporary files, if memory cannot hold two. */
@@ -244,6 +245,14 @@ static int send_parts(struct dc_bucket_push *p, struct dc_err *err)
     }
 }
 
+/* A directory checks no part by itself, so their checksums only serve to resume or to verify. */
+static bool needs_part_digests(const struct dc_bucket_push *p)
+{
+    return p->store->type != &dc_store_directory ||
+           p->spec->read_back != DC_READ_BACK_NOTHING || p->existing == DC_COMPARES_OBJECT ||
+           p->to.upload.n > 0;
+}
+
 static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
 {
     const struct dc_part_file whole = {.read = dc_disk_file_read,
@@ -275,6 +284,7 @@ static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
     file.spills = dc_push_is_live(p) && count_parts_in_memory(p) < 2;
     file.spill_dir = p->spec->spill_dir;
     file.skips_digest = !dc_push_has_stream_digest(p);
+    file.skips_part_digests = !needs_part_digests(p);
     file.md5 = p->existing != DC_COMPARES_OBJECT && !p->to.upload.has_sha256;
     if (dc_part_reader_new(p->spec->loop, &file, part, &p->reader, err) != 0)
         return -1;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * test_push_file.c - a verified push to a directory checks a file before it replaces another.
+ * test_push_file.c - a verified push to a directory checks a file before it replaces another,
+ * and a plain one hashes it only once.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "lib/test.h"
@@ -81,6 +83,35 @@ TEST(an_intact_upload_replaces_the_file)
     /* An interrupted push of a larger disk leaves more data, which the completion cuts off. */
     assert_int_equal(push("echo more >>$upload"), DC_OK);
     assert_int_equal(run_in_directory("cmp new latest"), 0);
+}
+
+static _Atomic uint64_t hashed_bytes;
+
+int __real_dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err);
+int __wrap_dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err);
+int __wrap_dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err)
+{
+    hashed_bytes += len;
+    return __real_dc_digest_add(d, data, len, err);
+}
+
+TEST(only_the_stored_file_is_hashed_and_only_once)
+{
+    dc_autofree char *disk = dc_asprintf("%s/sparse", directory);
+    dc_autofree char *url = dc_asprintf("%s/image", directory);
+    struct dc_push_spec spec = {.path = disk,
+                                .format = DC_EXPORT_QCOW2,
+                                .to = {.kind = DC_SOURCE_FILE, .url = url},
+                                .stopped = never_stops};
+    struct dc_push_result result;
+    struct dc_err err = {0};
+
+    assert_int_equal(run_in_directory("echo data >sparse && truncate -s 1G sparse"), 0);
+    assert_int_equal(dc_loop_new(&spec.loop, &err), 0);
+    hashed_bytes = 0;
+    assert_int_equal(dc_push_to_bucket(&spec, &result, &err), 0);
+    assert_in_range(hashed_bytes, result.progress.sent, result.progress.sent + DC_KIB);
+    dc_loop_free(spec.loop);
 }
 
 static int create_disks(void **state)

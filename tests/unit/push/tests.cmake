@@ -8,6 +8,7 @@ decant_test(unit replacement LINK decant_catalogue
 target_link_options(test_replacement PRIVATE LINKER:--wrap=dc_store_open)
 decant_test(unit part_size SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c LINK decant_push)
 decant_test(unit push_file SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c LINK decant_push)
+target_link_options(test_push_file PRIVATE LINKER:--wrap=dc_digest_add)
 decant_test(unit push_table
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c
     LINK decant_push PkgConfig::ZSTD)
