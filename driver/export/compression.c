@@ -11,14 +11,18 @@
 #include <zlib.h>
 #include <zstd.h>
 
+#include "base/num.h"
 #include "decant/cleanup.h"
 
 /* gzip uses zlib. ISA-L is faster, but its output is not deterministic. */
 
-#define LIBRARY   "zlib" ZLIB_VERSION
-#define LEVEL     1
-#define WITH_GZIP (15 + 16) /* The largest window, with a gzip header. See deflateInit2(). */
-#define MEMORY    8
+/* Part of an export's ETag. Change the suffix whenever a piece gets other bytes. */
+#define LIBRARY "zlib" ZLIB_VERSION "-2"
+#define LEVEL   1
+/* A piece of zeros takes about 550 bytes with this level, and 2,300 with LEVEL. */
+#define ZEROS_LEVEL 6
+#define WITH_GZIP   (15 + 16) /* The largest window, with a gzip header. See deflateInit2(). */
+#define MEMORY      8
 
 static int pack_gzip(const void *from, size_t len, void *to, size_t *ret, struct dc_err *err)
 {
@@ -26,8 +30,9 @@ static int pack_gzip(const void *from, size_t len, void *to, size_t *ret, struct
                   .avail_in = (uInt)len,
                   .next_out = to,
                   .avail_out = DC_PACKING_MAX};
+    const int level = len == DC_PACKING_PIECE && dc_all_zero(from, len) ? ZEROS_LEVEL : LEVEL;
 
-    if (deflateInit2(&z, LEVEL, Z_DEFLATED, WITH_GZIP, MEMORY, Z_DEFAULT_STRATEGY) != Z_OK)
+    if (deflateInit2(&z, level, Z_DEFLATED, WITH_GZIP, MEMORY, Z_DEFAULT_STRATEGY) != Z_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "gzip");
     int rc = deflate(&z, Z_FINISH);
     *ret = z.total_out;

@@ -11,6 +11,8 @@
 #include "decant/cleanup.h"
 
 #define PIECE ((size_t)DC_MIB)
+/* The compressed pieces of zeros that are hashed between two checks for cancellation. */
+#define ZERO_PIECES_PER_STEP 2048u
 
 struct digest_run {
     struct dc_exported_disk *exported;
@@ -106,13 +108,19 @@ static int measure_compressed_pieces(struct digest_run *r, enum dc_export_format
         return -1;
     r->total = r->exported->disk.size;
     report_progress(r, 0);
-    for (uint64_t i = 0; i < pieces; i++) {
+    for (uint64_t i = 0; i < pieces;) {
+        const uint64_t zeros =
+            dc_exported_count_zero_pieces(r->exported, i, ZERO_PIECES_PER_STEP);
+
         if (dc_export_check_cancelled(r->watch, err) != 0 ||
-            dc_exported_read_piece(r->exported, format, i, piece, &len, err) != 0 ||
-            dc_digest_add(r->digest, piece, len, err) != 0)
+            dc_exported_read_piece(r->exported, format, i, piece, &len, err) != 0)
             return -1;
-        dc_packed_map_add(&p->map, len);
-        report_progress(r, dc_exported_piece_start(r->exported, i + 1));
+        for (const uint64_t end = i + DC_MAX(zeros, (uint64_t)1); i < end; i++) {
+            if (dc_digest_add(r->digest, piece, len, err) != 0)
+                return -1;
+            dc_packed_map_add(&p->map, len);
+        }
+        report_progress(r, dc_exported_piece_start(r->exported, i));
     }
     p->measured = true;
     return 0;

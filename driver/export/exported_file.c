@@ -61,10 +61,11 @@ static int pack_zeros(struct dc_packed_disk *p, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
     if (p->packing->pack(from, DC_PACKING_PIECE, to, &len, err) != 0)
         return -1;
-    if (len <= sizeof p->zeros) {
-        memcpy(p->zeros, to, len);
-        p->zeros_len = len;
-    }
+    if (len > sizeof p->zeros)
+        return dc_fail(err, DC_INTERNAL, 0, "%s compresses zeros to %zu bytes",
+                       p->packing->name, len);
+    memcpy(p->zeros, to, len);
+    p->zeros_len = len;
     return 0;
 }
 
@@ -172,24 +173,48 @@ uint64_t dc_exported_piece_start(const struct dc_exported_disk *e, uint64_t piec
     return DC_MIN(piece * DC_PACKING_PIECE, e->disk.size);
 }
 
+uint64_t dc_exported_count_zero_pieces(const struct dc_exported_disk *e, uint64_t piece,
+                                       uint64_t most)
+{
+    const uint64_t at = dc_exported_piece_start(e, piece);
+    const uint64_t length = dc_exported_piece_start(e, piece + most) - at;
+
+    /* The pieces of a directory tree may differ in size. */
+    return e->cuts.blocks > 0 ? 0 : count_zeros(e, at, length) / DC_PACKING_PIECE;
+}
+
+static int copy_packed_zeros(const struct dc_packed_disk *p, void *to, size_t *ret)
+{
+    memcpy(to, p->zeros, p->zeros_len);
+    *ret = p->zeros_len;
+    return 0;
+}
+
+int dc_exported_compress(const struct dc_exported_disk *e, enum dc_export_format format,
+                         const void *from, size_t len, void *to, size_t *ret,
+                         struct dc_err *err)
+{
+    const struct dc_packed_disk *p = &e->packed[format];
+
+    return len == DC_PACKING_PIECE && dc_all_zero(from, len)
+               ? copy_packed_zeros(p, to, ret)
+               : p->packing->pack(from, len, to, ret, err);
+}
+
 int dc_exported_read_piece(const struct dc_exported_disk *e, enum dc_export_format format,
                            uint64_t piece, void *to, size_t *ret, struct dc_err *err)
 {
-    const struct dc_packed_disk *p = &e->packed[format];
     uint64_t at = dc_exported_piece_start(e, piece);
     size_t len = (size_t)(dc_exported_piece_start(e, piece + 1) - at);
 
-    if (p->zeros_len > 0 && len == DC_PACKING_PIECE && count_zeros(e, at, len) == len) {
-        memcpy(to, p->zeros, p->zeros_len);
-        *ret = p->zeros_len;
-        return 0;
-    }
+    if (dc_exported_count_zero_pieces(e, piece, 1) > 0)
+        return copy_packed_zeros(&e->packed[format], to, ret);
     dc_autofree char *from = malloc(DC_PACKING_PIECE);
     if (!from)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
     if (dc_export_disk_read(&e->disk, at, from, len, err) != 0)
         return -1;
-    return p->packing->pack(from, len, to, ret, err);
+    return dc_exported_compress(e, format, from, len, to, ret, err);
 }
 
 int dc_exported_read_unpacked(const struct dc_exported_disk *e, uint64_t piece, void *to,
@@ -211,10 +236,15 @@ static int read_packed(const struct dc_exported_disk *e, enum dc_export_format f
 
     if (!piece)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
-    for (size_t skip = (size_t)(off - start); len > 0; skip = 0) {
+    const struct dc_packed_disk *p = &e->packed[format];
+    uint64_t zeros_end = 0;
+    for (size_t skip = (size_t)(off - start); len > 0; skip = 0, next++) {
         size_t has, n;
 
-        if (dc_exported_read_piece(e, format, next++, piece, &has, err) != 0)
+        if (next >= zeros_end)
+            zeros_end = next + dc_exported_count_zero_pieces(e, next, len / p->zeros_len + 1);
+        if ((next < zeros_end ? copy_packed_zeros(p, piece, &has)
+                              : dc_exported_read_piece(e, format, next, piece, &has, err)) != 0)
             return -1;
         if (has <= skip)
             return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");

@@ -43,7 +43,7 @@ const char *dc_export_format_version(enum dc_export_format format);
 struct dc_packed_disk {
     const struct dc_packing *packing; /* NULL for uncompressed formats. */
     char zeros[4096];                 /* The cached compressed form of an all-zero piece. */
-    size_t zeros_len;                 /* 0 if the compressed zeros did not fit. */
+    size_t zeros_len;
     /* Written by one thread until `measured` is set, and read-only afterwards. */
     struct dc_packed_map map;
     _Atomic bool measured;
@@ -105,6 +105,13 @@ uint64_t dc_exported_piece_count(const struct dc_exported_disk *e,
  * piece.
  */
 uint64_t dc_exported_piece_start(const struct dc_exported_disk *e, uint64_t piece);
+/* Returns how many full pieces from `piece` on are known to be zeros, up to `most`. */
+uint64_t dc_exported_count_zero_pieces(const struct dc_exported_disk *e, uint64_t piece,
+                                       uint64_t most);
+/* Like the format's pack(), but takes a piece of zeros from the cache. */
+int dc_exported_compress(const struct dc_exported_disk *e, enum dc_export_format format,
+                         const void *from, size_t len, void *to, size_t *ret,
+                         struct dc_err *err);
 /* Reads and compresses one piece. `to` must hold DC_PACKING_MAX bytes. */
 int dc_exported_read_piece(const struct dc_exported_disk *e, enum dc_export_format format,
                            uint64_t piece, void *to, size_t *ret, struct dc_err *err);

@@ -10,7 +10,7 @@
 #pragma once
 #include "decode/codec.h"
 
-/* zlib compresses 512 KiB of zeros to 2.3 KiB, and zstd to about 40 bytes. */
+/* zlib compresses 512 KiB of zeros to at most 2.3 KiB, and zstd to about 40 bytes. */
 enum { ZERO_FRAME_MAX_BYTES = 4096 };
 
 struct zero_frame {

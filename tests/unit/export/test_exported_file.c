@@ -376,6 +376,43 @@ TEST(holes_cost_nothing_in_qcow2)
     dc_exported_close(&e);
 }
 
+TEST(holes_are_measured_in_runs_in_compressed_formats)
+{
+    const struct shape huge = {"huge", 8 * DC_GIB, {{0, 512}, {5 * DC_GIB, 70000}}};
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+    char digest[DC_DIGEST_TEXT];
+
+    make_disk(&huge, path_of("disk.img"));
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+    for (unsigned f = DC_EXPORT_GZIP; f <= DC_EXPORT_ZSTD; f++) {
+        int calls = 0;
+        const struct dc_export_cancel_hook counter = {.stopped = count_calls, .arg = &calls};
+
+        assert_int_equal(dc_exported_digest(&e, f, &counter, digest, &err), 0);
+        assert_in_range(calls, 8, 12);
+        assert_true(dc_exported_size(&e, f) < huge.size / 900);
+    }
+    dc_exported_close(&e);
+}
+
+/* A block device reports no holes either. */
+TEST(written_zeros_are_not_compressed_again)
+{
+    const struct dc_packing unusable = {0};
+    dc_autofree char *zeros = calloc(1, DC_PACKING_PIECE), *piece = malloc(DC_PACKING_MAX);
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+    size_t len;
+
+    t_write_file(path_of("disk.img"), zeros, DC_PACKING_PIECE);
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
+    e.packed[DC_EXPORT_GZIP].packing = &unusable;
+    assert_int_equal(dc_exported_read_piece(&e, DC_EXPORT_GZIP, 0, piece, &len, &err), 0);
+    assert_int_equal(len, e.packed[DC_EXPORT_GZIP].zeros_len);
+    dc_exported_close(&e);
+}
+
 struct interruption {
     struct dc_exported_disk *exported;
     int calls_left;

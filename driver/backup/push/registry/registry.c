@@ -193,7 +193,8 @@ static int pack_piece(struct dc_disk_layer *l, const struct dc_export_cancel_hoo
     if (len == 0)
         return dc_export_disk_check_unchanged(&l->file.disk.disk, err);
     return dc_digest_add(l->digest, l->plain, len, err) == 0
-               ? dc_packing_gzip.pack(l->plain, len, l->packed, &l->packed_len, err)
+               ? dc_exported_compress(&l->file.disk, DC_EXPORT_GZIP, l->plain, len, l->packed,
+                                      &l->packed_len, err)
                : -1;
 }
 
