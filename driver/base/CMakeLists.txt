@@ -12,8 +12,8 @@ decant_library(base CONVERSION
         text/base64.c text/buf.c text/json.c text/normalize_text.c text/pasted_key.c text/text.c
         text/hex.c text/pax_records.c text/text_list.c text/uid_name.c
         time/backoff.c time/clock.c time/duration.c time/retention.c time/time_zone.c
-        volume/claim_size.c volume/permit.c volume/sink.c volume/stage.c volume/test_changes.c
-        volume/test_pattern.c
+        volume/claim_size.c volume/extents.c volume/permit.c volume/sink.c volume/stage.c
+        volume/test_changes.c volume/test_pattern.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)
 decant_feature_table(program/built_features.c)
 

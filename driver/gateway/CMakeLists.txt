@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(gateway CONVERSION
-    SOURCES agent_upload.c agents.c http_put.c
+    SOURCES agent_upload.c agents.c forward_body.c http_put.c
         ipv6_relay.c listener.c locate_agent.c metrics.c peer_health.c request.c resolve.c tus.c
     LINK decant_base decant_web decant_net decant_rpc CIVETWEB::CIVETWEB)
 decant_feature(PROTECTION decant_gateway SOURCES download.c download_request.c export_reader.c)

@@ -62,7 +62,7 @@ static char *get_piece_data(struct dc_gw_piece *p)
 
 static uint64_t get_piece_end(const struct dc_gw_piece *p)
 {
-    return p->off + (p->len - p->from);
+    return p->off + p->zeros + (p->len - p->from);
 }
 
 /* --- The ring of pieces, protected by the sender's monitor --- */
@@ -188,7 +188,10 @@ static void send_piece(struct dc_gw_piece *p)
     const struct dc_rpc_bulk bulk = {BULK, c->data + p->from, p->len - p->from, chunk_unref, c};
     struct dc_err err = {0};
 
-    req.offset = p->off;
+    req.offset = p->zeros > 0 ? UINT64_MAX : p->off;
+    req.extents_offset = p->zeros > 0 ? p->off : 0;
+    req.extents = p->extents;
+    req.n_extents = p->n_extents;
     atomic_fetch_add(&c->refs, 1);
     if (start_put(p, &req, &bulk, &err) != 0)
         (void)finish_piece(p, &err); /* After a failure there is no next piece to send. */
@@ -260,7 +263,7 @@ static void add_pieces(struct dc_gw_sender *s)
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     p->from = 0;
-    p->off = s->client_offset - p->len;
+    p->off = s->client_offset - p->len - p->zeros;
     p->phase = DC_GW_QUEUED;
     s->filling = (s->filling + 1) % DC_GW_PIECES;
     dc_monitor_lock(&s->monitor);
@@ -311,7 +314,7 @@ static void resend_pieces(struct dc_gw_sender *s, uint64_t wanted)
         state_free(p->answer);
         p->answer = NULL;
         p->phase = DC_GW_QUEUED;
-        if (wanted > p->off) {
+        if (wanted > p->off && p->zeros == 0) { /* The agent itself skips within extents. */
             p->from += (size_t)(wanted - p->off);
             p->off = wanted;
         }
@@ -491,10 +494,16 @@ static int handle_unaccepted_piece(struct dc_gw_sender *s, struct dc_err *err)
     } else if (recover_agent(s, off, err) != 0) {
         return -1;
     }
-    if (s->done)
+    if (s->done) {
         drop_pieces(s);
-    else
-        resend_pieces(s, s->agent_offset);
+        return 0;
+    }
+    if (s->piece[s->first].zeros > 0 && !s->state->accepts_extents)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the agent was replaced by one that does not accept extents; send the "
+                       "rest with PUT, from byte %" PRIu64,
+                       s->agent_offset);
+    resend_pieces(s, s->agent_offset);
     return 0;
 }
 
@@ -521,7 +530,8 @@ static int send_full_piece(struct dc_gw_sender *s, unsigned left, struct dc_err 
 {
     add_pieces(s);
     int rc = await_pieces(s, left, err);
-    s->piece[s->filling].len = 0;
+    struct dc_gw_piece *p = &s->piece[s->filling];
+    p->zeros = p->len = p->n_extents = 0;
     return rc;
 }
 
@@ -541,13 +551,50 @@ int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     p->len += len;
+    if (p->n_extents > 0)
+        p->extents[p->n_extents - 1] += len;
     s->client_offset += len;
     return p->len < DC_GW_CHUNK && !soon ? 0 : send_full_piece(s, DC_GW_PIECES - 1, err);
 }
 
+static void append_extent(struct dc_gw_piece *p, uint64_t data_len)
+{
+    p->extents[p->n_extents++] = 0;
+    p->extents[p->n_extents++] = data_len;
+}
+
+int dc_gw_sender_add_zeros(struct dc_gw_sender *s, uint64_t len, bool soon, struct dc_err *err)
+{
+    if (s->piece[s->filling].n_extents == DC_LEN(s->piece->extents) &&
+        send_full_piece(s, DC_GW_PIECES - 1, err) != 0)
+        return -1;
+    struct dc_gw_piece *p = &s->piece[s->filling];
+
+    if (p->len == 0)
+        renew_piece(p);
+    if (p->n_extents == 0)
+        append_extent(p, p->len);
+    if (p->extents[p->n_extents - 1] > 0)
+        append_extent(p, 0);
+    p->extents[p->n_extents - 2] += len;
+    p->zeros += len;
+    s->client_offset += len;
+    return soon ? send_full_piece(s, DC_GW_PIECES - 1, err) : 0;
+}
+
+/* Allows a margin, because an image can be slightly larger than its content. */
+bool dc_gw_sender_is_too_large(const struct dc_gw_sender *s, uint64_t total)
+{
+    uint64_t capacity = s->locator.location.capacity;
+
+    return capacity > 0 && total > capacity + capacity / 1024 + DC_MIB;
+}
+
 int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err)
 {
-    return s->piece[s->filling].len > 0 ? send_full_piece(s, 0, err) : await_pieces(s, 0, err);
+    const struct dc_gw_piece *p = &s->piece[s->filling];
+
+    return p->len > 0 || p->zeros > 0 ? send_full_piece(s, 0, err) : await_pieces(s, 0, err);
 }
 
 /* --- Beginning and ending an upload --- */

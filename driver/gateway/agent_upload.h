@@ -24,6 +24,8 @@
  */
 #define DC_GW_CHUNK  (896u * 1024)
 #define DC_GW_PIECES 3
+/* Extents per call. Their list must fit in the 2 KiB that the agent allows before the data. */
+#define DC_GW_EXTENTS 96
 
 struct dc_gw_chunk;
 struct dc_gw_sender;
@@ -34,6 +36,10 @@ struct dc_gw_piece {
     enum dc_gw_piece_state { DC_GW_QUEUED, DC_GW_IN_FLIGHT, DC_GW_ANSWERED } phase;
     struct dc_gw_chunk *chunk;
     size_t from, len;
+    /* As in PutUploadRequest.extents. Empty, unless the piece includes `zeros`. */
+    uint64_t extents[2 * DC_GW_EXTENTS];
+    size_t n_extents;
+    uint64_t zeros;
     uint64_t off; /* Upload offset of the byte at index `from`. */
     Decant__V1alpha1__UploadState *answer;
     struct dc_err err;
@@ -93,6 +99,13 @@ char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret);
 /* Commits `len` bytes written to the buffer. Sends it if it is full or `soon` is set. */
 int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
                                struct dc_err *err);
+/* Like dc_gw_sender_commit_buffer(), for zeros. Requires `s->state->accepts_extents`. */
+int dc_gw_sender_add_zeros(struct dc_gw_sender *s, uint64_t len, bool soon, struct dc_err *err);
+/*
+ * Returns true if an upload of `total` bytes clearly exceeds the volume, whose size may be
+ * unknown.
+ */
+bool dc_gw_sender_is_too_large(const struct dc_gw_sender *s, uint64_t total);
 /* Sends all buffered data and waits until the agent has accepted it. */
 int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err);
 /*

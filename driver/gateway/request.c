@@ -13,13 +13,11 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
+#include "base/volume/extents.h"
 #include "decant/log.h"
-#include "gateway/metrics.h"
 
-/* Data from a slow client is forwarded after this time, even if the buffer is not full. */
-#define FLUSH_INTERVAL_NS DC_NS_PER_S
-#define REPLY_MAX         (16u * 1024)
-#define JSON_TYPE         "application/json"
+#define REPLY_MAX (16u * 1024)
+#define JSON_TYPE "application/json"
 /* Limits for draining an unwanted body, which lets the client read the response. */
 #define DRAIN_BYTES (64u << 20)
 #define DRAIN_NS    (2 * DC_NS_PER_S)
@@ -44,6 +42,11 @@ bool dc_gw_parse_number_header(const struct dc_gw_request *r, const char *name, 
 }
 
 /* --- Bodies --- */
+
+bool dc_gw_has_extents(const struct dc_gw_request *r)
+{
+    return dc_is_extents_type(dc_gw_header(r, "Content-Type"));
+}
 
 static bool expects_continue(const struct dc_gw_request *r)
 {
@@ -85,42 +88,6 @@ int dc_gw_open_upload(const struct dc_gw_request *r, struct dc_gw_sender *s, str
                                             .location = r->location};
 
     return dc_gw_sender_open(s, &wanted, err);
-}
-
-static int fail_client_gone(struct dc_err *err)
-{
-    return dc_fail(err, DC_CANCELLED, 0, "the client disconnected");
-}
-
-int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
-                       struct dc_err *err)
-{
-    uint64_t sent_ns = dc_clock_ns(), left = max;
-    struct dc_err ignored = {0};
-
-    for (;;) {
-        size_t cap;
-        char *to = dc_gw_sender_get_buffer(s, &cap);
-        int n = dc_gw_read_body(r, to, DC_MIN(cap, 64u * 1024));
-        if (n > 0 && (uint64_t)n > left)
-            return dc_fail(err, DC_BAD_INPUT, 0, "the body is longer than its headers declare");
-        if (n == 0)
-            return dc_gw_sender_flush(s, err);
-        if (n < 0) {
-            /* Keep the received data, so that the client can resume. */
-            (void)dc_gw_sender_flush(s, &ignored);
-            return fail_client_gone(err);
-        }
-        left -= (uint64_t)n;
-        dc_gw_metrics_bytes(r->gw->metrics, (uint64_t)n);
-        bool soon = dc_clock_ns() - sent_ns >= FLUSH_INTERVAL_NS;
-        if (soon)
-            sent_ns = dc_clock_ns();
-        if (dc_gw_sender_commit_buffer(s, (size_t)n, soon, err) != 0)
-            return -1;
-        if (s->done)
-            return 0;
-    }
 }
 
 /* --- Responses --- */

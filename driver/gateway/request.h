@@ -54,6 +54,8 @@ const char *dc_gw_header(const struct dc_gw_request *r, const char *name);
 bool dc_gw_parse_number_header(const struct dc_gw_request *r, const char *name, uint64_t *ret,
                                bool *ret_wrong);
 
+/* Returns true if the body has the type DC_EXTENTS_TYPE. */
+bool dc_gw_has_extents(const struct dc_gw_request *r);
 /* Sends "100 Continue" if the client expects it. Safe to call repeatedly. */
 void dc_gw_send_continue(struct dc_gw_request *r);
 /*
@@ -70,6 +72,12 @@ int dc_gw_open_upload(const struct dc_gw_request *r, struct dc_gw_sender *s,
  */
 int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
                        struct dc_err *err);
+/*
+ * Forwards a body of type DC_EXTENTS_TYPE. Fails with DC_BAD_INPUT unless its records cover the
+ * upload from the sender's offset to `end`, or with DC_CANCELLED if the client disconnects.
+ */
+int dc_gw_forward_extents(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t end,
+                          struct dc_err *err);
 
 /*
  * Responds with a message, as JSON if the Accept header lists that. `headers` is NULL or

@@ -90,17 +90,6 @@ static void reply_created(struct dc_gw_request *r)
     dc_gw_reply_empty(r, 201, headers);
 }
 
-/*
- * Rejects uploads that clearly exceed the volume. Allows a margin, because a qcow2 or
- * compressed image can be slightly larger than its content.
- */
-static bool is_too_large(const struct dc_gw_sender *s, uint64_t total)
-{
-    uint64_t capacity = s->locator.location.capacity;
-
-    return capacity > 0 && total > capacity + capacity / 1024 + DC_MIB;
-}
-
 static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 {
     struct dc_err err = {0};
@@ -117,7 +106,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
         dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s->state->claim);
         return;
     }
-    if (is_too_large(s, total))
+    if (dc_gw_sender_is_too_large(s, total))
         dc_gw_reply(r, 413, "VolumeTooSmall", NULL,
                     "Upload-Length is %" PRIu64 ", but the volume of PVC %s has %" PRIu64
                     " bytes: create a larger PVC",

@@ -362,7 +362,8 @@ static struct {
 
 static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
-    const struct sandbox_message m = {.type = SANDBOX_PULL, .range.len = span->cap};
+    const struct sandbox_message m = {
+        .type = SANDBOX_PULL, .number = span->whole_holes, .range.len = span->cap};
     struct sandbox_response answer;
     const struct sandbox_pulled *p = &answer.pulled;
 

@@ -44,11 +44,13 @@ bool sandbox_fed_source_is_usable(const struct sandbox_fed_source *in)
     return in->source && in->source->st.last != DC_PULL_FAIL;
 }
 
-void sandbox_fed_source_read(struct sandbox_fed_source *in, uint64_t most,
+void sandbox_fed_source_read(struct sandbox_fed_source *in, uint64_t most, bool whole_holes,
                              struct sandbox_shared_buffer *window, struct sandbox_pulled *ret,
                              struct dc_err *err)
 {
-    struct dc_span span = {.buf = window->pulled, .cap = DC_MIN(most, sizeof window->pulled)};
+    struct dc_span span = {.buf = window->pulled,
+                           .cap = DC_MIN(most, sizeof window->pulled),
+                           .whole_holes = whole_holes};
 
     ret->got = dc_stage_pull(&in->source->st, &span, &in->failed);
     ret->kind = span.kind;

@@ -24,7 +24,10 @@ void sandbox_fed_source_close(struct sandbox_fed_source *in);
 
 /* Returns true if the source is open and has not failed. */
 bool sandbox_fed_source_is_usable(const struct sandbox_fed_source *in);
-/* Reads at most `most` bytes into the shared buffer. `most` must be positive. */
-void sandbox_fed_source_read(struct sandbox_fed_source *in, uint64_t most,
+/*
+ * Reads at most `most` bytes into the shared buffer. `most` must be positive. `whole_holes` is
+ * as in struct dc_span.
+ */
+void sandbox_fed_source_read(struct sandbox_fed_source *in, uint64_t most, bool whole_holes,
                              struct sandbox_shared_buffer *window, struct sandbox_pulled *ret,
                              struct dc_err *err);

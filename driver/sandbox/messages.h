@@ -82,7 +82,7 @@ enum sandbox_type {
     SANDBOX_OPEN_CA_BUNDLE,
     SANDBOX_FIND_DISK, /* Returns a memfd with the path of the disk in a mounted image. */
     SANDBOX_OPEN_SHARED_BUFFER, /* Returns a memfd to map as a struct sandbox_shared_buffer. */
-    SANDBOX_PULL,               /* Reads up to `range.len` bytes from the fed source. */
+    SANDBOX_PULL,               /* Pulls `range.len` bytes; `number` is `whole_holes`. */
     SANDBOX_SEEK,               /* Seeks the fed source to `range`. */
     SANDBOX_RESERVE_MEMORY,     /* Asks to use `range.len` bytes of memory in total. */
     /*

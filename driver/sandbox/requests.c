@@ -410,7 +410,8 @@ static int do_request(struct sandbox_requests *r, const struct sandbox_message *
     case SANDBOX_OPEN_SHARED_BUFFER:
         return sandbox_shared_buffer_open(&r->window);
     case SANDBOX_PULL:
-        sandbox_fed_source_read(&r->inlet, m->range.len, r->window, &answer->pulled, err);
+        sandbox_fed_source_read(&r->inlet, m->range.len, m->number != 0, r->window,
+                                &answer->pulled, err);
         return -1;
     case SANDBOX_SEEK:
         (void)dc_stage_seek(&r->inlet.source->st, m->range.off, m->range.len, err);

@@ -99,7 +99,7 @@ static bool is_authorized(struct dc_gw_request *r)
 static bool is_tus(const struct dc_gw_request *r)
 {
     return dc_gw_header(r, "Tus-Resumable") || strcmp(r->method, "POST") == 0 ||
-           strcmp(r->method, "PATCH") == 0;
+           (strcmp(r->method, "PATCH") == 0 && !dc_gw_has_extents(r));
 }
 
 /* Replies with 501, and returns true, if this build leaves out the feature. */

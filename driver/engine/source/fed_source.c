@@ -249,12 +249,27 @@ int dc_fed_source_put_zeros(struct dc_fed_source *in, uint64_t off, uint64_t len
     dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
     if (rc == 0 && len > 0) {
+        if (off == in->head_len) /* The rest of `head` is still zeroed. */
+            in->head_len = (size_t)DC_MIN(off + len, sizeof in->head);
         in->zeros += len;
         in->begun = true;
         wake_fill(in);
+        dc_monitor_wake_all(&in->monitor); /* Other senders may be waiting for this offset. */
     }
     dc_monitor_unlock(&in->monitor);
     return rc;
+}
+
+bool dc_fed_source_wait_zeros(struct dc_fed_source *in, uint32_t ms)
+{
+    uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
+
+    dc_monitor_lock(&in->monitor);
+    while (in->zeros > 0 && !in->closed && dc_monitor_wait_until(&in->monitor, until))
+        continue;
+    const bool consumed = in->zeros == 0 && !in->closed;
+    dc_monitor_unlock(&in->monitor);
+    return consumed;
 }
 
 int dc_fed_source_end(struct dc_fed_source *in, struct dc_err *err)
@@ -334,7 +349,7 @@ static enum dc_pull pull_locked(struct source_push *s, struct dc_span *span, str
     uint64_t n = cap > 0 ? source_ring_take(&in->ring, span->buf, cap) : 0;
     span->kind = n > 0 ? DC_SPAN_DATA : DC_SPAN_ZERO;
     if (n == 0) {
-        n = DC_MIN(in->zeros, cap);
+        n = dc_source_zero_span_length(span, DC_MIN(in->zeros, in->end - in->base));
         in->zeros -= n;
     }
     if (n == 0)

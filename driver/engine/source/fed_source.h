@@ -74,6 +74,8 @@ int dc_fed_source_put_pieces(struct dc_fed_source *in, uint64_t off, const struc
  */
 int dc_fed_source_put_zeros(struct dc_fed_source *in, uint64_t off, uint64_t len,
                             struct dc_err *err);
+/* Waits up to `ms` until the fill has consumed all zeros. Returns false if it has not. */
+bool dc_fed_source_wait_zeros(struct dc_fed_source *in, uint32_t ms);
 /* Signals the end of the data. Fails with DC_BAD_INPUT if less than the total size was sent. */
 int dc_fed_source_end(struct dc_fed_source *in, struct dc_err *err);
 /* Makes the fill fail with the error `why`. */

@@ -7,6 +7,7 @@
 #include "base/fair_share.h"
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "base/volume/extents.h"
 #include "node/upload/upload_priv.h"
 
 /* How long a call waits for the fill to be ready, for buffer space, or for the result. */
@@ -58,18 +59,39 @@ static int on_find(void *service, struct dc_rpc_call *call, const ProtobufCMessa
 /* Field number of PutUploadRequest.data, which is read in place from gRPC's buffers. */
 #define BULK   6u
 #define PIECES 64
+/* Copying a shorter run of zeros is cheaper than waiting for the fill to drain its buffer. */
+#define SHORT_ZEROS_BYTES (64u * 1024)
+/* Zeros are fed in steps, so that the upload's offset shows how far the fill has got. */
+#define ZEROS_STEP_BYTES (256 * DC_MIB)
 
 struct put_call {
     struct dc_agent *agent;
     struct dc_rpc_call *call;
     const Decant__V1alpha1__PutUploadRequest *req;
-    size_t len; /* Number of data bytes in the request. */
+    size_t len;           /* Number of data bytes in the request. */
+    uint64_t offset, end; /* The range of the upload that the request covers. */
     struct dc_upload *u;
     uint64_t until_ns;
     unsigned run; /* The engine run that this call feeds. */
 };
 
-static int check_put(const struct put_call *p, struct dc_err *err)
+/* Sets the call's range. Returns false if the request's extents are invalid. */
+static bool measure_range(struct put_call *p)
+{
+    const Decant__V1alpha1__PutUploadRequest *req = p->req;
+    uint64_t len = p->len;
+
+    p->offset = req->n_extents > 0 ? req->extents_offset : req->offset;
+    if (req->n_extents > 0 &&
+        (p->offset > INT64_MAX ||
+         !dc_extents_measure(req->extents, req->n_extents, p->len, INT64_MAX, &len)))
+        return false;
+    p->end = p->offset + len;
+    /* A few bytes could otherwise keep the fill busy without any limit. */
+    return req->n_extents == 0 || p->end <= req->total;
+}
+
+static int check_put(struct put_call *p, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
     size_t len = strlen(req->sender);
@@ -84,6 +106,9 @@ static int check_put(const struct put_call *p, struct dc_err *err)
             DC_UPLOAD_DATA_MAX);
     if (req->total > INT64_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "total: expected at most 2^63 - 1 bytes");
+    if (!measure_range(p))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "extents: expected pairs of lengths that match the data and the total");
     return 0;
 }
 
@@ -132,7 +157,7 @@ static bool has_bytes(struct dc_upload *u)
 
 static bool has_data(const struct put_call *p)
 {
-    return p->len > 0 || p->req->last;
+    return p->end != p->offset || p->req->last;
 }
 
 /*
@@ -239,7 +264,7 @@ static int await_fed_source(struct put_call *p, struct dc_fed_source **ret, stru
     while ((!u->fed_source || u->restart) && !u->done) {
         bool parked = dc_upload_parked(u);
 
-        bool first = has_data(p) && p->req->offset == 0;
+        bool first = has_data(p) && p->offset == 0;
 
         /*
          * If the controller may have a checkpoint of the previous upload, wake the job to
@@ -308,23 +333,108 @@ static int activate_fill(struct put_call *p, struct dc_err *err)
     return 0;
 }
 
+/* Keeps the upload for this client during a long call, or fails if another has taken over. */
+static int remain_sender(struct put_call *p, struct dc_err *err)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    int rc = become_sender(p, err);
+    dc_monitor_unlock(&all->monitor);
+    return rc;
+}
+
+/* The progress of one call through its data. */
+struct feed {
+    struct put_call *p;
+    struct dc_fed_source *in;
+    struct dc_fed_source_state *state; /* As of the latest write. */
+    uint64_t until_ns;
+    bool stopped; /* A write was incomplete, so the gateway has to send the rest again. */
+};
+
+static uint32_t get_remaining_ms(const struct feed *f)
+{
+    return (uint32_t)((f->until_ns - DC_MIN(f->until_ns, dc_clock_ns())) / DC_NS_PER_MS);
+}
+
+static int feed_pieces(struct feed *f, const struct iovec *pieces, size_t n, size_t len,
+                       struct dc_err *err)
+{
+    const uint64_t off = f->state->wanted;
+
+    if (dc_fed_source_put_pieces(f->in, off, pieces, n, get_remaining_ms(f), f->state, err) !=
+        0)
+        return -1;
+    f->stopped = f->state->closed || f->state->wanted != off + len;
+    return 0;
+}
+
+/* Feeds the upload up to offset `end`, which corresponds to index `data_end` of the data. */
+static int feed_data(struct feed *f, uint64_t end, size_t data_end, struct dc_err *err)
+{
+    while (!f->stopped && f->state->wanted < end) {
+        const size_t left = (size_t)(end - f->state->wanted);
+        struct iovec pieces[PIECES];
+        size_t n, used = 0, len = 0;
+
+        dc_rpc_bulk(f->p->call, data_end - left, pieces, PIECES, &n);
+        for (; used < n && len < left; used++) {
+            pieces[used].iov_len = DC_MIN(pieces[used].iov_len, left - len);
+            len += pieces[used].iov_len;
+        }
+        if (feed_pieces(f, pieces, used, len, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* Feeds zeros up to offset `end`. */
+static int feed_zeros(struct feed *f, uint64_t end, struct dc_err *err)
+{
+    static char zeros[SHORT_ZEROS_BYTES];
+
+    while (!f->stopped && f->state->wanted < end) {
+        const uint64_t off = f->state->wanted, len = DC_MIN(end - off, ZEROS_STEP_BYTES);
+
+        if (len < sizeof zeros)
+            return feed_pieces(f, &(struct iovec){zeros, (size_t)len}, 1, (size_t)len, err);
+        const bool has_room = dc_fed_source_wait_zeros(f->in, get_remaining_ms(f));
+
+        dc_fed_source_get_state(f->in, f->state);
+        f->stopped = !has_room || f->state->wanted != off;
+        if (f->stopped)
+            return 0;
+        if (remain_sender(f->p, err) != 0 || dc_fed_source_put_zeros(f->in, off, len, err) != 0)
+            return -1;
+        f->state->wanted += len;
+    }
+    return 0;
+}
+
 /*
- * Feeds as much data as fits before the timeout. `*ret` is the fed source's resulting state.
+ * Feeds as much as fits before the timeout, starting at `state->wanted`, which must lie in the
+ * call's range. Updates `*state`.
  */
 static int put_data(struct put_call *p, struct dc_fed_source *in,
-                    struct dc_fed_source_state *ret, struct dc_err *err)
+                    struct dc_fed_source_state *state, struct dc_err *err)
 {
-    uint64_t from = p->req->offset;
-    struct iovec pieces[PIECES];
-    size_t at = 0, n;
+    struct feed f = {
+        .p = p, .in = in, .state = state, .until_ns = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS};
+    const uint64_t *list = p->req->extents;
+    uint64_t at = p->offset;
+    size_t data_end = 0;
 
-    do {
-        dc_rpc_bulk(p->call, at, pieces, PIECES, &n);
-        if (dc_fed_source_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
+    if (p->req->n_extents == 0)
+        return feed_data(&f, p->end, p->len, err);
+    for (size_t i = 0; i < p->req->n_extents; i += 2) {
+        const uint64_t data_start = at + list[i];
+
+        at = data_start + list[i + 1];
+        data_end += (size_t)list[i + 1];
+        if (feed_zeros(&f, data_start, err) != 0 || feed_data(&f, at, data_end, err) != 0)
             return -1;
-        for (size_t i = 0; i < n; i++)
-            at += pieces[i].iov_len;
-    } while (at < p->len && !ret->closed && ret->wanted == from + at);
+    }
     return 0;
 }
 
@@ -341,29 +451,28 @@ static int await_previous_chunk(struct put_call *p, struct dc_fed_source *in,
     dc_monitor_lock(&all->monitor);
     dc_fed_source_get_state(in, &s);
     bool early =
-        p->len > 0 && s.wanted < p->req->offset && dc_upload_allows_pipelining(p->u, &s);
+        p->end != p->offset && s.wanted < p->offset && dc_upload_allows_pipelining(p->u, &s);
     dc_monitor_unlock(&all->monitor);
     if (!early)
         return 0;
-    dc_fed_source_wait_offset(in, p->req->offset, WAIT_MS);
-    dc_monitor_lock(&all->monitor);
-    int rc = become_sender(p, err);
-    dc_monitor_unlock(&all->monitor);
-    return rc;
+    dc_fed_source_wait_offset(in, p->offset, WAIT_MS);
+    return remain_sender(p, err);
 }
 
 static int put_bytes(struct put_call *p, struct dc_fed_source *in, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
     struct dc_fed_source_state s;
-    bool first = req->offset == 0 && has_data(p);
+    bool first = p->offset == 0 && has_data(p);
     uint64_t total = first && req->total == 0 ? p->u->announced : req->total;
 
     dc_fed_source_wait_ready(in, WAIT_MS);
     if (await_previous_chunk(p, in, err) != 0)
         return -1;
     dc_fed_source_get_state(in, &s);
-    if (s.closed || s.wanted != req->offset)
+    const bool continues_extents =
+        req->n_extents > 0 && s.wanted > p->offset && s.wanted < p->end;
+    if (s.closed || (s.wanted != p->offset && !continues_extents))
         return 0; /* The response tells the client which offset is expected. */
     if (!s.ready)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
@@ -376,7 +485,7 @@ static int put_bytes(struct put_call *p, struct dc_fed_source *in, struct dc_err
     /* No lock is needed, because only the single sender sets this flag. */
     if (!p->u->resume_file_saved)
         dc_upload_save_resume_file(p->u, in);
-    if (req->last && s.wanted == req->offset + p->len && !s.closed)
+    if (req->last && s.wanted == p->end && !s.closed)
         return dc_fed_source_end(in, err);
     return 0;
 }

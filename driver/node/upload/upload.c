@@ -529,6 +529,7 @@ static void copy_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
     ret->done = u->done;
     ret->busy = dc_upload_busy(u);
     ret->ahead = dc_upload_allows_pipelining(u, &s);
+    ret->accepts_extents = true;
     ret->content_type = u->content_type;
     ret->volume = get_volume_use(u);
     if (u->problem.kind != DC_OK)

@@ -65,6 +65,7 @@ static int req_make(struct dc_http *http, const struct dc_http_spec *spec,
     req->ev = *events;
     req->stall = (struct dc_loop_timer){.fire = on_stall_timer};
     req->stall_timeout_s = spec->stall_timeout_s;
+    req->chunked = spec->send_bytes == UINT64_MAX;
     req->progress_bytes =
         spec->allows_trickle ? 1 : DC_MAX(spec->stall_timeout_s / CHECKS_PER_STALL, 1u);
     req->max_redirects = spec->max_redirects;

@@ -175,8 +175,8 @@ struct dc_http_events {
      */
     void *(*place)(void *arg, size_t ahead, size_t *len);
     /*
-     * Required with `send_bytes`. Supplies up to cap bytes of the request body. Returning 0 or
-     * less aborts the request with a generic DC_REMOTE, since the caller knows the real cause.
+     * Required with `send_bytes`. Supplies up to cap bytes of the request body. Ending early or
+     * returning -1 aborts the request with DC_REMOTE, since the caller knows the real cause.
      */
     ssize_t (*send)(void *arg, void *to, size_t cap);
     /*
@@ -207,7 +207,8 @@ struct dc_http_spec {
     size_t body_len;
     /*
      * Length of a body to stream from events->send, instead of `body`. Sending starts after 100
-     * Continue or one second. Use together with `large_body`.
+     * Continue or one second. Use together with `large_body`. With UINT64_MAX, the length is
+     * unknown, and the body ends when events->send returns 0.
      */
     uint64_t send_bytes;
     const char *connect_to; /* "HOST:PORT" to connect to instead of the URL's host, or NULL. */

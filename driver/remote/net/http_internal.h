@@ -180,6 +180,7 @@ struct dc_http_req {
     bool follows_redirects; /* Follow redirects. Only set for GET and HEAD. */
     bool only_head;         /* The method is HEAD. */
     bool large;             /* The body is large, so prefer HTTP/1.1. */
+    bool chunked;           /* The request's body has an unknown length. */
     bool http2;             /* Offer HTTP/2 even for a large body. */
     bool own_trust;         /* The request has its own CAs, or skips verification. */
     bool shares_trust;      /* The request uses the shared CA store, http->trust. */

@@ -170,7 +170,8 @@ static void set_method(struct setter *s, const struct dc_http_spec *spec)
     }
     if (spec->send_bytes > 0) {
         SET(s, CURLOPT_UPLOAD, 1L);
-        SET(s, CURLOPT_INFILESIZE_LARGE, (curl_off_t)spec->send_bytes);
+        SET(s, CURLOPT_INFILESIZE_LARGE,
+            spec->send_bytes == UINT64_MAX ? (curl_off_t)-1 : (curl_off_t)spec->send_bytes);
         SET(s, CURLOPT_UPLOAD_BUFFERSIZE, (long)SEND_BUFFER);
     }
     if (spec->body || strcmp(method, "GET") != 0)

@@ -263,7 +263,7 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
         return CURL_READFUNC_PAUSE;
     ssize_t got = req->ev.send(req->ev.arg, to, http_limit_send_chunk(req->http, size * n));
 
-    if (got <= 0)
+    if (got < 0 || (got == 0 && !req->chunked))
         return CURL_READFUNC_ABORT;
     req->received += (size_t)got;
     dc_rate_spend(&req->http->rate, (size_t)got);

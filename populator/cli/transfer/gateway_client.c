@@ -12,6 +12,8 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "base/volume/extents.h"
+#include "decant/cleanup.h"
 
 #define RESPONSE_MAX (64u * 1024)
 /* Timeout of a status request. The gateway may need several seconds to find the agent. */
@@ -25,6 +27,7 @@
 struct exchange {
     struct cli_gateway *gateway;
     const struct cli_put *put;
+    struct cli_extent_reader *extents; /* NULL for a plain body. */
     uint64_t at;
     struct dc_buf body;
     bool finished;
@@ -48,9 +51,19 @@ void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_re
     ret->filled = dc_json_bool(j, "filled");
     ret->ready = dc_json_bool(j, "ready");
     ret->busy = dc_json_bool(j, "busy");
+    ret->accepts_extents = dc_json_bool(j, "extents");
     int64_t offset = dc_json_int(j, "offset"), length = dc_json_int(j, "length");
     ret->offset = offset > 0 ? (uint64_t)offset : 0;
     ret->length = length > 0 ? (uint64_t)length : 0;
+}
+
+bool cli_gateway_refuses_extents(const struct cli_gateway_reply *reply)
+{
+    /* An older gateway takes a PATCH for tus. A proxy may forbid PATCH or chunked bodies. */
+    if (!reply->reason[0])
+        return (reply->status >= 400 && reply->status < 500) || reply->status == 501;
+    return reply->status == 405 || reply->status == 412 ||
+           strcmp(reply->reason, DC_EXTENTS_REFUSED) == 0;
 }
 
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
@@ -64,11 +77,12 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 {
     struct exchange *v = arg;
     uint64_t left = v->put->image->size - v->at;
-    ssize_t n = cli_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap),
-                                     &v->local_error);
+    ssize_t n = v->extents ? cli_extent_reader_read(v->extents, to, cap, &v->local_error)
+                           : cli_upload_file_read(v->put->image, v->at, to,
+                                                  (size_t)DC_MIN(left, cap), &v->local_error);
 
     if (n > 0)
-        v->at += (uint64_t)n;
+        v->at = v->extents ? cli_extent_reader_get_offset(v->extents) : v->at + (uint64_t)n;
     v->put->sent(v->put->arg, v->at);
     return n;
 }
@@ -146,18 +160,23 @@ int cli_gateway_discard(struct cli_gateway *d, struct cli_gateway_reply *ret,
 int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
                     struct cli_gateway_reply *ret, struct dc_err *err)
 {
-    struct exchange v = {.gateway = d, .put = put, .at = put->from, .reply = ret};
+    dc_autofree struct cli_extent_reader *extents =
+        put->as_extents ? cli_extent_reader_new(put->image, put->from) : NULL;
+    struct exchange v = {
+        .gateway = d, .put = put, .extents = extents, .at = put->from, .reply = ret};
     struct dc_http_spec spec = make_http_spec(d);
     uint64_t size = put->image->size;
     char range[96];
-    const char *headers[] = {accept_json[0], "Content-Type: application/octet-stream",
-                             put->from > 0 ? range : NULL, NULL};
+    const char *headers[] = {accept_json[0],
+                             extents ? "Content-Type: " DC_EXTENTS_TYPE
+                                     : "Content-Type: application/octet-stream",
+                             extents || put->from > 0 ? range : NULL, NULL};
 
     (void)snprintf(range, sizeof range, "Content-Range: bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64,
                    put->from, size - 1, size);
-    spec.method = "PUT";
+    spec.method = extents ? "PATCH" : "PUT";
     spec.headers = headers;
-    spec.send_bytes = size - put->from;
+    spec.send_bytes = extents ? UINT64_MAX : size - put->from;
     spec.stall_timeout_s = STALL_S;
     return run_request(&v, &spec, err);
 }

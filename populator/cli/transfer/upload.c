@@ -45,7 +45,9 @@ struct upload {
     /* Use the system's CAs, because Decant's CA did not verify the gateway. */
     bool use_system_cas;
     bool has_sent_data; /* This run has sent some data. */
+    bool extents_refused;
     uint64_t resumed;
+    uint64_t agent_offset; /* As of the latest status. */
     uint64_t begun_ns;
     unsigned token_rejections; /* Number of consecutive token rejections. */
     enum copy_exit code;
@@ -220,8 +222,11 @@ static enum step begin_file(struct upload *u, const struct cli_gateway_reply *st
 static enum step put_image(struct upload *u, const struct cli_gateway_reply *asked,
                            struct dc_err *err)
 {
-    struct cli_put p = {
-        .image = &u->image, .from = get_resume_offset(u, asked), .sent = on_sent, .arg = u};
+    struct cli_put p = {.image = &u->image,
+                        .from = get_resume_offset(u, asked),
+                        .as_extents = asked->accepts_extents && !u->extents_refused,
+                        .sent = on_sent,
+                        .arg = u};
     struct cli_gateway_reply reply;
 
     const enum step begun = p.from == 0 ? begin_file(u, asked, err) : STEP_DONE;
@@ -242,7 +247,19 @@ static enum step put_image(struct upload *u, const struct cli_gateway_reply *ask
     u->has_sent_data = u->has_sent_data || u->progress.written > p.from;
     if (reply.status == 200)
         return STEP_DONE;
+    if (p.as_extents && cli_gateway_refuses_extents(&reply)) {
+        u->extents_refused = true;
+        return STEP_AGAIN;
+    }
     return classify_failure(u, &reply, err);
+}
+
+/* The agent can be busy for long with zeros that took no time to send. */
+static void follow_agent(struct upload *u, const struct cli_gateway_reply *status)
+{
+    if (status->offset > u->agent_offset)
+        cli_note_progress(&u->session);
+    u->agent_offset = status->offset;
 }
 
 /*
@@ -278,6 +295,8 @@ static enum step attempt_upload(struct upload *u, struct dc_err *err)
         return STEP_FAILED;
     if (reply.status == 200 && reply.filled)
         return STEP_DONE;
+    if (reply.status == 200)
+        follow_agent(u, &reply);
     if (reply.status == 200 && (!reply.ready || has_all_data_arrived(u, &reply)))
         return STEP_AGAIN;
     if (reply.status == 200)

@@ -66,6 +66,9 @@ void cli_upload_file_close(struct cli_upload_file *image);
 ssize_t cli_upload_file_read(const struct cli_upload_file *image, uint64_t off, void *to,
                              size_t cap, struct dc_err *err);
 
+/* Return the length of the hole at `off`, or 0 if there may be data. */
+uint64_t cli_upload_file_measure_hole(const struct cli_upload_file *image, uint64_t off);
+
 /*
  * Compute the file's checksum. `wanted` is "ALG" or "ALG:HEX"; a mismatch with HEX fails with
  * DC_CORRUPT. `step` receives the progress, and can return false to abort with DC_CANCELLED.
@@ -73,6 +76,19 @@ ssize_t cli_upload_file_read(const struct cli_upload_file *image, uint64_t off, 
 int cli_upload_file_digest(const struct cli_upload_file *image, const char *wanted,
                            bool (*step)(void *arg, uint64_t done), void *arg,
                            char ret[DC_DIGEST_TEXT], struct dc_err *err);
+
+/* --- The file as records of extents: upload_extents.c --- */
+
+struct cli_extent_reader;
+
+/* Start at offset `from` of `image`, which is borrowed. Release the result with free(). */
+struct cli_extent_reader *cli_extent_reader_new(const struct cli_upload_file *image,
+                                                uint64_t from);
+/* Produce up to `cap` bytes of records (base/volume/extents.h). Returns 0 at the end. */
+ssize_t cli_extent_reader_read(struct cli_extent_reader *r, void *to, size_t cap,
+                               struct dc_err *err);
+/* Return the offset in the file up to which records have been produced. */
+uint64_t cli_extent_reader_get_offset(const struct cli_extent_reader *r);
 
 /* --- The PVC and its Upload: upload_pvc.c --- */
 
@@ -150,6 +166,7 @@ struct cli_gateway_reply {
     char reason[64]; /* Machine-readable error, such as "Busy". */
     char message[900];
     bool filled, ready, busy; /* Valid after a status request that returned 200. */
+    bool accepts_extents;     /* Likewise. */
     uint64_t offset, length;  /* Bytes received, and total size (0 if unknown). */
     struct dc_err err;
 };
@@ -162,7 +179,8 @@ int cli_gateway_discard(struct cli_gateway *d, struct cli_gateway_reply *ret,
 
 struct cli_put {
     const struct cli_upload_file *image;
-    uint64_t from; /* Offset to resume at. 0 starts over, replacing any earlier data. */
+    uint64_t from;   /* Offset to resume at. 0 starts over, replacing any earlier data. */
+    bool as_extents; /* Leave out the zeros. Requires a status with `accepts_extents`. */
     /*
      * Progress callback, with the offset up to which data has been passed to the HTTP client.
      */
@@ -175,6 +193,9 @@ struct cli_put {
  */
 int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
                     struct cli_gateway_reply *ret, struct dc_err *err);
+
+/* Whether the gateway or a proxy has refused extents, and may accept a plain body. */
+bool cli_gateway_refuses_extents(const struct cli_gateway_reply *reply);
 
 /* Parse the gateway's JSON response. Any other body is copied to ret->message. */
 void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_reply *ret);

@@ -142,7 +142,9 @@ static int buffer_stream(struct cli_session *s, int from, struct cli_upload_file
             return dc_fail(err, DC_REMOTE, errno, "read %s", i->path);
         if (n == 0)
             return i->size > 0 ? 0 : dc_fail(err, DC_UNSUPPORTED, 0, "%s is empty", i->path);
-        if (dc_file_write_at(i->fd, part, (size_t)n, i->size) != (size_t)n)
+        if (dc_all_zero(part, (size_t)n)
+                ? ftruncate(i->fd, (off_t)i->size + n) != 0
+                : dc_file_write_at(i->fd, part, (size_t)n, i->size) != (size_t)n)
             return dc_fail(err, DC_DEVICE, errno, "buffer %s in $TMPDIR", i->path);
         i->size += (uint64_t)n;
     }
@@ -245,6 +247,21 @@ ssize_t cli_upload_file_read(const struct cli_upload_file *i, uint64_t off, void
         memset(to, 0, cap);
     }
     return (ssize_t)cap;
+}
+
+uint64_t cli_upload_file_measure_hole(const struct cli_upload_file *i, uint64_t off)
+{
+    const uint64_t start = i->tar_header.len, size = start > 0 ? i->file_size : i->size;
+    struct stat st;
+
+    if (i->directory || off < start || off - start >= size)
+        return 0;
+    off -= start;
+    off_t data = lseek(i->fd, (off_t)off, SEEK_DATA);
+    /* ENXIO means a final hole, or that the file has shrunk, which a read then reports. */
+    if (data < 0 && errno == ENXIO && fstat(i->fd, &st) == 0)
+        data = st.st_size;
+    return data > (off_t)off ? DC_MIN((uint64_t)data, size) - off : 0;
 }
 
 static int digest_all(const struct cli_upload_file *i, struct dc_digest *d,

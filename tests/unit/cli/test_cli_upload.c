@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/volume/extents.h"
 #include "cli/common/find_installation.h"
 #include "cli/transfer/upload.h"
+#include "decant/cleanup.h"
 #include "lib/http_server.h"
 #include "lib/test.h"
 
@@ -126,6 +128,88 @@ TEST(a_file_has_a_checksum_and_a_fingerprint)
     cli_upload_file_close(&b);
 }
 
+/* Reads all records in parts of `cap` bytes. Returns their length, or -1. */
+static ssize_t read_records(const struct cli_upload_file *image, uint64_t from, size_t cap,
+                            char *ret, struct dc_err *err)
+{
+    dc_autofree struct cli_extent_reader *r = cli_extent_reader_new(image, from);
+    ssize_t len = 0, n;
+
+    while ((n = cli_extent_reader_read(r, ret + len, cap, err)) > 0)
+        len += n;
+    return n < 0 ? -1 : len;
+}
+
+/* Compares the records with the file, and returns how much data they contain. */
+static uint64_t check_records(const struct cli_upload_file *image, uint64_t from, size_t cap)
+{
+    static char records[128 * 1024];
+    struct dc_err err = {0};
+    const ssize_t len = read_records(image, from, cap, records, &err);
+    uint64_t data = 0;
+
+    for (const char *at = records; at < records + len;) {
+        struct dc_extent e;
+
+        assert_int_equal(dc_extent_parse_header(at, from, image->size, &e, &err), 0);
+        at += DC_EXTENT_HEADER_BYTES;
+        for (from += e.zeros; e.len > 0; e.len--, from++, data++) {
+            char byte;
+
+            assert_int_equal(cli_upload_file_read(image, from, &byte, 1, &err), 1);
+            assert_int_equal(*at++, byte);
+        }
+    }
+    assert_int_equal(from, image->size);
+    return data;
+}
+
+TEST(holes_and_written_zeros_are_not_sent)
+{
+    static char zeros[DC_MIB], records[64 * 1024];
+    const off_t size = (off_t)(1024 * DC_GIB);
+    dc_autoclose int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    struct cli_upload_file image;
+    struct dc_err err = {0};
+
+    assert_int_equal(pwrite(fd, zeros, sizeof zeros, 0), sizeof zeros);
+    assert_int_equal(pwrite(fd, "a", 1, 300000), 1);
+    assert_int_equal(pwrite(fd, "b", 1, size / 2), 1);
+    assert_int_equal(ftruncate(fd, size), 0);
+    assert_int_equal(cli_upload_file_open(path, &image, &err), 0);
+    assert_int_equal(check_records(&image, 0, 7), 2 * 4096);
+    assert_int_equal(check_records(&image, 300001, 65536), 4096);
+    assert_int_equal(check_records(&image, (uint64_t)size - 1, 65536), 0);
+    assert_int_equal(cli_upload_wrap_file(&image, "disk", &err), 0);
+    assert_int_equal(check_records(&image, 0, 65536), image.tar_header.len + (size_t)2 * 4096);
+
+    /* The missing end of a file that has shrunk is no hole. */
+    assert_int_equal(ftruncate(fd, size - 1), 0);
+    assert_int_equal(read_records(&image, 0, 4096, records, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    cli_upload_file_close(&image);
+}
+
+TEST(only_a_refusal_of_extents_leads_to_a_plain_upload)
+{
+    static const struct {
+        struct cli_gateway_reply reply;
+        bool refuses;
+    } rows[] = {
+        {{.status = 412, .reason = "Unsupported"}, true},
+        {{.status = 413, .reason = "ExtentsRefused"}, true},
+        {{.status = 411}, true},
+        {{.status = 501}, true},
+        {{.status = 413, .reason = "VolumeTooSmall"}, false},
+        {{.status = 409, .reason = "Busy"}, false},
+        {{.status = 502}, false},
+        {{.status = 0}, false},
+    };
+
+    for (size_t i = 0; i < DC_LEN(rows); i++)
+        assert_int_equal(cli_gateway_refuses_extents(&rows[i].reply), rows[i].refuses);
+}
+
 TEST(missing_empty_and_special_files_are_rejected)
 {
     struct cli_upload_file i = {.fd = -1};
@@ -204,7 +288,8 @@ TEST(requests_to_the_gateway_resume_and_report_its_status)
     static const struct t_reply script[] = {
         {.headers = JSON_HEADER, BODY("{\"offset\":4,\"length\":13,\"ready\":true}")},
         {.headers = JSON_HEADER, BODY("{\"ok\":true,\"status\":200,\"reason\":\"Filled\"}")},
-        {.status = 503, .headers = JSON_HEADER, BODY("{\"reason\":\"Unavailable\"}")}};
+        {.status = 503, .headers = JSON_HEADER, BODY("{\"reason\":\"Unavailable\"}")},
+        {.status = 412}};
     struct cli_session s = {0};
     struct cli_upload_file image;
     struct cli_gateway_reply answer;
@@ -246,6 +331,14 @@ TEST(requests_to_the_gateway_resume_and_report_its_status)
     assert_int_equal(answer.status, 503);
     assert_string_equal(answer.reason, "Unavailable");
     assert_null(strstr(t_server_request(server, 2), "Content-Range"));
+
+    /* An older gateway would store the records of a PUT as the disk. */
+    put.as_extents = true;
+    assert_int_equal(cli_gateway_put(&d, &put, &answer, &err), 0);
+    head = t_server_request(server, 3);
+    assert_non_null(strstr(head, "PATCH /v1/upload/n/u HTTP/1.1\r\n"));
+    assert_non_null(strstr(head, "\r\nContent-Range: bytes 0-12/13\r\n"));
+    assert_non_null(strstr(head, "\r\nContent-Type: " DC_EXTENTS_TYPE "\r\n"));
 
     /* A failed connection is reported in the reply, so that the caller can retry. */
     t_server_stop(server);

@@ -140,7 +140,7 @@ Decant__V1alpha1__FillStatus *stack_start_fill(struct stack *s, const char *chec
     struct dc_err err = {0};
 
     v.mode = DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
-    v.capacity_bytes = 64 << 20;
+    v.capacity_bytes = s->capacity > 0 ? s->capacity : 64 << 20;
     upload.upload = stack_text(UPLOAD);
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
     source.upload = &upload;

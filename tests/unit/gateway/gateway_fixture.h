@@ -23,6 +23,7 @@ struct stack {
     int node_port, gateway_port;
     struct dc_rpc_client *client;
     Decant__V1alpha1__ContentType content; /* a disk image by default */
+    uint64_t capacity;                     /* 64 MiB by default */
     char token[DC_SIGNED_TOKEN_MAX], said[4096];
 };
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # These tests run the real programs, with curl as the client.
-foreach(part gateway gateway_api gateway_export gateway_node)
+foreach(part gateway gateway_api gateway_export gateway_extents gateway_node)
     decant_test(pipeline ${part} LINK decant_rpc PkgConfig::OPENSSL
         SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c
             ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
@@ -13,6 +13,7 @@ foreach(part gateway gateway_api gateway_export gateway_node)
 endforeach()
 
 target_sources(test_gateway_export PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
+target_sources(test_gateway_extents PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 
 decant_test(unit gateway_resolve LINK decant_gateway)
 target_link_options(test_gateway_resolve PRIVATE -Wl,--wrap=getaddrinfo)

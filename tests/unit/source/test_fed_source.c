@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "lib/test.h"
 #include "source/fed_source.h"
 #include "source_fixture.h"
@@ -249,6 +250,24 @@ TEST(zeros_need_no_buffer_space)
     t_pull_all(&t.pull, DC_OK);
     assert_int_equal(t.pull.bytes, TOTAL - SOUGHT);
     assert_int_equal(t.pull.bytes - t.pull.zeros, FIRST);
+    end(&t);
+}
+
+TEST(a_long_hole_is_one_span_and_counts_as_the_head)
+{
+    char head[DC_FED_SOURCE_HEAD_BYTES];
+    struct dc_span span = {.buf = head, .cap = sizeof head, .whole_holes = true};
+    struct dc_err err = {0};
+    struct inlet t;
+
+    begin_plain(&t, DC_GIB);
+    assert_int_equal(dc_fed_source_put_zeros(t.in, 0, DC_GIB, &err), 0);
+    assert_int_equal(dc_fed_source_copy_head(t.in, head, sizeof head), sizeof head);
+    assert_true(dc_all_zero(head, sizeof head));
+    assert_false(dc_fed_source_wait_zeros(t.in, 0));
+    assert_int_equal(dc_stage_pull(&t.pull.src->st, &span, &err), DC_PULL_SPAN);
+    assert_int_equal(span.len, DC_GIB);
+    assert_true(dc_fed_source_wait_zeros(t.in, 0));
     end(&t);
 }
 
