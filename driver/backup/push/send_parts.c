@@ -245,12 +245,16 @@ static int send_parts(struct dc_bucket_push *p, struct dc_err *err)
     }
 }
 
+static bool is_directory(const struct dc_bucket_push *p)
+{
+    return p->store->type == &dc_store_directory;
+}
+
 /* A directory checks no part by itself, so their checksums only serve to resume or to verify. */
 static bool needs_part_digests(const struct dc_bucket_push *p)
 {
-    return p->store->type != &dc_store_directory ||
-           p->spec->read_back != DC_READ_BACK_NOTHING || p->existing == DC_COMPARES_OBJECT ||
-           p->to.upload.n > 0;
+    return !is_directory(p) || p->spec->read_back != DC_READ_BACK_NOTHING ||
+           p->existing == DC_COMPARES_OBJECT || p->to.upload.n > 0;
 }
 
 static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
@@ -264,7 +268,8 @@ static int start_reader(struct dc_bucket_push *p, struct dc_err *err)
                                                   : whole;
     const size_t part = (size_t)p->to.upload.part_bytes;
     const uint64_t affordable = p->spec->memory_bytes / LANE_MEMORY;
-    unsigned most = dc_connection_limit(p->spec->connections);
+    /* A directory writes one part at a time. More connections would only cost their buffers. */
+    unsigned most = is_directory(p) ? 1 : dc_connection_limit(p->spec->connections);
 
     if (p->spec->memory_bytes > 0 && affordable < most)
         most = DC_MIN(most, DC_MAX((unsigned)affordable, (unsigned)CONNECTIONS_FIRST));
