@@ -47,6 +47,7 @@ TRAITS = {
     "change": ["none", "etag", "date", "nothing"],
     # What marks the end of a body. With "chunked whole", only ranges have a Content-Length.
     "framing": ["length", "chunked", "chunked whole", "close"],
+    "delay": [0, 0.03],
 }
 
 
@@ -60,6 +61,7 @@ class Traits:
     # nginx, "buffering" each response at once, or with an "empty cache" that fetches the file from
     # its start for each request.
     proxy: str = "none"
+    delay: float = 0  # seconds before each response
 
 
 @dataclasses.dataclass
@@ -141,6 +143,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             visit.active += 1
             number = visit.requests
         try:
+            time.sleep(visit.traits.delay)
             self.answer(visit, number)
         finally:
             with self.server.lock:

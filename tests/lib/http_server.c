@@ -29,7 +29,7 @@ struct t_server {
 
     pthread_mutex_t lock; /* Protects all members below. */
     pthread_t thread[MAX_CONNECTIONS];
-    size_t n_threads, n_requests;
+    size_t n_threads, n_requests, n_delayed, most_delayed;
     uint64_t sent;
     bool go, away;
     char *request[MAX_REQUESTS];
@@ -213,12 +213,34 @@ static bool send_chunked(struct connection *c, const struct t_reply *r, const ch
     return r->cut || send_all(c, "0\r\n\r\n", 5, 0);
 }
 
+static void delay_response(struct t_server *s, unsigned ms)
+{
+    pthread_mutex_lock(&s->lock);
+    if (++s->n_delayed > s->most_delayed)
+        s->most_delayed = s->n_delayed;
+    pthread_mutex_unlock(&s->lock);
+    (void)poll(NULL, 0, (int)ms);
+    pthread_mutex_lock(&s->lock);
+    s->n_delayed--;
+    pthread_mutex_unlock(&s->lock);
+}
+
+size_t t_server_most_delayed(struct t_server *s)
+{
+    pthread_mutex_lock(&s->lock);
+    const size_t n = s->most_delayed;
+    pthread_mutex_unlock(&s->lock);
+    return n;
+}
+
 /* Responds to one request. Returns false if the connection has to be closed. */
 static bool answer(struct connection *c, const struct t_reply *r, const char *head)
 {
     struct part p = part_of(r, head);
     size_t len = p.len;
 
+    if (r->delay_ms > 0)
+        delay_response(c->s, r->delay_ms);
     if (r->silent || !send_head(c, r, p))
         return false;
     if (strncmp(head, "HEAD ", 5) == 0)

@@ -30,10 +30,11 @@ struct t_reply {
     size_t cut_after;
     bool stall; /* Send nothing after `stall_after` bytes of the body. */
     size_t stall_after;
-    bool silent;      /* Close the connection without a response. */
-    size_t cut_head;  /* Close the connection after this many header bytes, unless 0. */
-    size_t fragment;  /* The most bytes in one send(), or 0 for no limit. */
-    unsigned pace_ms; /* The pause after each send(). */
+    bool silent;       /* Close the connection without a response. */
+    size_t cut_head;   /* Close the connection after this many header bytes, unless 0. */
+    size_t fragment;   /* The most bytes in one send(), or 0 for no limit. */
+    unsigned pace_ms;  /* The pause after each send(). */
+    unsigned delay_ms; /* The pause before the headers. */
     /*
      * Unless 0, wait for t_server_go() after this many bytes, counting all connections and
      * including headers. Applies only in the first response of a script.
@@ -60,5 +61,7 @@ const char *t_server_url(struct t_server *s, const char *path);
 /* Return the number of requests so far, and the headers of request i or NULL. */
 size_t t_server_requests(struct t_server *s);
 const char *t_server_request(struct t_server *s, size_t i);
+/* Returns the most requests that have been waiting for `delay_ms` at the same time. */
+size_t t_server_most_delayed(struct t_server *s);
 size_t t_server_connections(struct t_server *s); /* since the start */
 uint64_t t_server_sent(struct t_server *s);      /* In bytes, including headers. */

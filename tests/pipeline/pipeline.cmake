@@ -11,6 +11,8 @@ decant_test(pipeline fill_footer
 decant_test(pipeline fill_resume SOURCES ${pipeline_lib} LINK decant_fill)
 decant_test(pipeline fill_checksum
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/lib/qcow2_make.c LINK decant_fill)
+decant_test(pipeline fill_distant
+    SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/lib/qcow2_make.c LINK decant_fill)
 decant_test(pipeline fill_again
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/pipeline/child_fill.c LINK decant_fill)
 decant_test(pipeline fill_mirrors

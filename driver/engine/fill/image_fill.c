@@ -9,10 +9,12 @@
 #include "base/num.h"
 #include "base/system/cgroup.h"
 #include "decant/cleanup.h"
+#include "fill/any_order.h"
 #include "fill/state.h"
 #include "filter/filter.h"
 #include "format/image_load.h"
 #include "location/source_kinds.h"
+#include "source/http/prefetch.h"
 
 #define MAP_MEMORY  (16 * DC_MIB)
 #define HASH_MEMORY (4 * DC_MIB)
@@ -74,6 +76,11 @@ static unsigned reserve_threads(struct dc_fill *f)
     return threads;
 }
 
+static void prefetch_table(void *source, uint64_t off, uint64_t len)
+{
+    dc_source_prefetch(source, off, len);
+}
+
 static int open_table_loader(struct dc_fill *f, struct dc_err *err)
 {
     struct reader *c = &f->source.readers[f->source.readers[0].digest_only ? 1 : 0];
@@ -84,11 +91,13 @@ static int open_table_loader(struct dc_fill *f, struct dc_err *err)
         return -1;
     if (c->pipe.digest)
         dc_filter_digest_suspend(c->pipe.digest);
-    const struct dc_image_load_options options = {.file_bytes = source_file_bytes(f),
-                                                  .gap_bytes = http ? REQUEST_BYTES : 0,
-                                                  .block = f->out.sink->block,
-                                                  .memory_bytes =
-                                                      (size_t)DC_MIN(memory, MAP_MEMORY)};
+    const struct dc_image_load_options options = {
+        .file_bytes = source_file_bytes(f),
+        .gap_bytes = http ? REQUEST_BYTES : 0,
+        .block = f->out.sink->block,
+        .memory_bytes = (size_t)DC_MIN(memory, MAP_MEMORY),
+        .prefetch = http && reader_reads_source_directly(c) ? prefetch_table : NULL,
+        .prefetch_arg = c->pipe.source};
     return dc_image_load_open(c->pipe.top, &f->tables.head, &options, dc_steal(f->tables.map),
                               &f->tables.load, err);
 }
@@ -202,6 +211,8 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
         return -1;
     c->pos = 0;
     c->end = OPEN_END;
+    if (any_order_suits_map(f, c))
+        return any_order_build_image(f, c, err);
     if (pipeline_build_image(&c->pipe, f->tables.map, &options, f->out.options.slot_bytes,
                              f->out.target.zero_granule, err) == 0)
         return 0;

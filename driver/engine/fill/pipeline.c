@@ -671,8 +671,8 @@ int pipeline_resume_decoder(struct pipeline *p, struct dc_stream_position to,
     return dc_decode_resume(p->decoder, to, err);
 }
 
-static int zero_detect(struct pipeline *p, size_t block_bytes, size_t granule,
-                       struct dc_err *err)
+int pipeline_detect_zeros(struct pipeline *p, size_t block_bytes, size_t granule,
+                          struct dc_err *err)
 {
     struct dc_stage *made = NULL;
 
@@ -689,7 +689,7 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
     if (dc_format_raw_open(p->top, block_bytes, &made, err) != 0)
         return -1;
     dc_format_raw_set_start(made, p->start);
-    p->top = made;
+    p->top = p->raw = made;
     if (p->raw_by_guess) {
         enum dc_raw_footer footer = !p->may_have_footer         ? DC_FOOTER_NONE
                                     : p->mode == PIPELINE_NAMED ? DC_FOOTER_REQUIRED
@@ -699,7 +699,7 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
             return -1;
         p->top = p->footer = made;
     }
-    return zero_detect(p, block_bytes, granule, err);
+    return pipeline_detect_zeros(p, block_bytes, granule, err);
 }
 
 int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
@@ -716,7 +716,7 @@ int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
     if (dc_format_image_open(p->top, map, options, p->loop, p->waker, &made, err) != 0)
         return -1;
     p->top = made;
-    return zero_detect(p, block_bytes, granule, err);
+    return pipeline_detect_zeros(p, block_bytes, granule, err);
 }
 
 int pipeline_build_image_stream(struct pipeline *p,
@@ -727,7 +727,7 @@ int pipeline_build_image_stream(struct pipeline *p,
 
     if (p->extents.stage) {
         archive_extents_begin(p->extents.stage, options, block_bytes);
-        return zero_detect(p, block_bytes, granule, err);
+        return pipeline_detect_zeros(p, block_bytes, granule, err);
     }
     /*
      * Image formats read a stream synchronously, which would leave the threads of the decoder
@@ -740,7 +740,7 @@ int pipeline_build_image_stream(struct pipeline *p,
             p->top, &p->head, options, p->loop, p->waker, &made, err) != 0)
         return -1;
     p->top = made;
-    return zero_detect(p, block_bytes, granule, err);
+    return pipeline_detect_zeros(p, block_bytes, granule, err);
 }
 
 void pipeline_close_above_source(struct pipeline *p)

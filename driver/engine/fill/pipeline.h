@@ -61,6 +61,7 @@ struct pipeline {
     struct dc_stage *peek;    /* Holds the first bytes of the current layer. */
     struct dc_stage *top;     /* The last stage. Closing it closes all others. */
     struct dc_stage *decoder; /* The last decoder, or NULL. */
+    struct dc_stage *raw;     /* The stage that regroups a raw image into blocks, or NULL. */
     uint64_t start;           /* Offset of the first byte that `top` delivers. */
     unsigned n_decoders;      /* Number of decoders added so far. */
     /* Memory limit for the decoders. Set before the first pipeline_detect_format(). */
@@ -190,6 +191,9 @@ int pipeline_resume_decoder(struct pipeline *p, struct dc_stream_position to,
  * blocks.
  */
 int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struct dc_err *err);
+/* Appends only the zero detection stage. */
+int pipeline_detect_zeros(struct pipeline *p, size_t block_bytes, size_t granule,
+                          struct dc_err *err);
 /*
  * Appends the stages that read an image by its cluster map and detect zeros. `map` must outlive
  * the pipeline.

@@ -2,13 +2,14 @@
 /*
  * fill/read_ranges.c - chooses the next range of the image to read.
  *
- * A seekable raw image is read in order, skipping the ranges that an earlier run has written.
+ * A seekable raw image is read from gap to gap of what an earlier run has written.
  */
 #include "fill/readers.h"
 
 #include <string.h>
 
 #include "base/num.h"
+#include "fill/any_order.h"
 #include "fill/state.h"
 
 /* Returns the image's size, or OPEN_END if it is unknown. */
@@ -93,7 +94,7 @@ static int read_range(struct dc_fill *f, struct reader *c, uint64_t from, uint64
         reader_return_buffers(f, c);
     c->pos = from;
     c->end = end;
-    return 0;
+    return any_order_begin_range(f, c, err);
 }
 
 int reader_start_next_range(struct dc_fill *f, struct reader *c, struct dc_err *err)

@@ -26,6 +26,8 @@ struct reader {
     bool is_finishing;    /* All data has been read, and reader_finish() is due. */
     bool finished;        /* Nothing is left to read. */
     bool digest_only;     /* This reader only computes the digest. */
+    /* Spans of the range arrive in any order, except that its end arrives last. */
+    bool has_any_order;
     /* Image range left to read. `end` is OPEN_END to read until the source ends. */
     uint64_t pos, end;
     uint64_t data_end;           /* End offset of the last data span. */

@@ -16,6 +16,7 @@
  *   target_directory.c: where a backup of files is unpacked
  *   table_check.c: compares restored files with a backup's table
  *   open_target.c: opens the target and the sink
+ *   any_order.c: lets a distant source deliver in any order
  *   image_fill.c: reads an image's tables and clusters
  *   read_ranges.c: chooses the next range
  *   shared_leader.c: forwards data to followers

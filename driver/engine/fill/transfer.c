@@ -264,7 +264,7 @@ static enum step_result clip_and_write_span(struct dc_fill *f, struct reader *c,
                                             struct dc_span *span)
 {
     if (c->end != OPEN_END) {
-        assert(span->off == c->pos);
+        assert(span->off == c->pos || c->has_any_order);
         if (span->len > f->image.bytes - span->off) {
             dc_sink_give_back(f->out.sink, span);
             (void)dc_fail(&f->err, DC_CORRUPT, 0,

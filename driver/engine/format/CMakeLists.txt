@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(format CONVERSION
-    SOURCES image_load.c image_map.c
+    SOURCES image_any_order.c image_load.c image_map.c
         image_map_builder.c image_partial_blocks.c image_read.c
         image_read_order.c image_stream.c image_unpack_threads.c
         magic.c qcow2.c qcow2_expected_clusters.c

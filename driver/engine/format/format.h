@@ -35,6 +35,11 @@ int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage 
                        struct dc_err *err);
 /* Sets the offset of the first span, if upstream does not begin at 0. */
 void dc_format_raw_set_start(struct dc_stage *st, uint64_t off);
+/*
+ * Uses the offsets that upstream reports, which after the first block may come in any order.
+ * The caller must let upstream keep its buffers.
+ */
+void dc_format_raw_take_offsets(struct dc_stage *st);
 
 /* Whether an apparently raw image may end with the footer of a fixed VHD. */
 

@@ -77,6 +77,8 @@ int dc_image_load_open(struct dc_stage *up, const struct dc_image_head *h,
     }
     load->up = up;
     load->build = build;
+    load->prefetch = options->prefetch;
+    load->prefetch_arg = options->prefetch_arg;
     for (int i = 0; i < IMAGE_TABLES; i++) {
         load->tables[i].room = room[i];
         load->tables[i].buf = malloc(room[i]);

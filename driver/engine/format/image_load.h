@@ -102,6 +102,9 @@ struct dc_image_load {
     struct image_table *wanted; /* The table being read, or NULL. */
     image_load_guard *guard;    /* NULL permits all reads. */
     void *guard_arg;
+    /* Copied from `dc_image_load_options`. */
+    void (*prefetch)(void *arg, uint64_t off, uint64_t len);
+    void *prefetch_arg;
 };
 
 /*

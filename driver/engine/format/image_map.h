@@ -105,6 +105,9 @@ struct dc_image_load_options {
     uint32_t block;      /* The sink's block size: a power of two from 512 bytes to 1 MiB. */
     /* Memory for the map, at least 64 KiB. 8 MiB is enough for typical images. */
     size_t memory_bytes;
+    /* Optional. Told about file ranges that will probably be read next. */
+    void (*prefetch)(void *arg, uint64_t off, uint64_t len);
+    void *prefetch_arg;
 };
 
 void dc_image_map_free(struct dc_image_map *map); /* Accepts NULL. */

@@ -684,14 +684,8 @@ static enum dc_pull read_pull(struct dc_stage *st, struct dc_span *span, struct 
     assert(f->cap == span->cap); /* The caller must always use the same buffer size. */
     f->up_waits = false;         /* An earlier wait may already have ended. */
     if (f->phase == READ_ZEROS) {
-        if (f->zero < f->map->zeros) {
-            const struct dc_image_run *run = &f->map->runs[f->zero++];
-
-            span->kind = DC_SPAN_ZERO;
-            span->off = run->guest;
-            span->len = run->bytes;
+        if (read_order_take_zeros(f->map, &f->zero, span))
             return DC_PULL_SPAN;
-        }
         f->phase = READ_RUNS;
     }
     if (f->phase == READ_RUNS) {

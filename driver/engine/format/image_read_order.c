@@ -153,6 +153,16 @@ void read_order_advance(struct read_order *r, const struct image_piece *piece, u
     r->in_run = 0;
 }
 
+bool read_order_take_zeros(const struct dc_image_map *map, size_t *next, struct dc_span *ret)
+{
+    if (*next == map->zeros)
+        return false;
+    ret->kind = DC_SPAN_ZERO;
+    ret->off = map->runs[*next].guest;
+    ret->len = map->runs[(*next)++].bytes;
+    return true;
+}
+
 bool read_order_is_sequential(const struct dc_image_map *map)
 {
     struct read_order r = {.map = map, .whole = true};

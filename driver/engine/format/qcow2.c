@@ -24,6 +24,7 @@ enum { GAP_MIN = 4096, GAP_MAX = 64 * 1024 };
 enum { READ_AHEAD = IMAGE_INNER_ROOM };
 /* Smaller clusters mean many L2 tables with little data between them. */
 enum { SMALL_CLUSTER = 4096 };
+enum { PREFETCH_TABLES = 16 };
 
 static const struct dc_qcow2_header *header_of(const struct dc_image_load *load)
 {
@@ -105,6 +106,29 @@ static uint64_t extend_over_nearby_tables(const struct dc_image_load *load, uint
     return end;
 }
 
+/* Announces the next tables after `index` that the current upstream range does not cover. */
+static void prefetch_l2_tables(const struct dc_image_load *load, uint64_t index, uint64_t gap)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    const struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
+    const uint64_t first = (l1->off - h->l1_off) / 8, covers = qcow2_l1_covers(h);
+    uint64_t from = load->fetch.off, end = load->fetch.range;
+
+    for (uint64_t i = index + 1, n = 0;
+         i - first < l1->len / 8 && i * covers < h->virtual_bytes && n < PREFETCH_TABLES; i++) {
+        const uint64_t off = get_l2_offset(l1, i - first);
+
+        if (off == 0 || (from <= off && off < end) ||
+            !map_builder_needs_region(&load->build,
+                                      (size_t)(i * covers / load->build.map->index->bytes)))
+            continue;
+        from = off;
+        end = extend_over_nearby_tables(load, i, off + qcow2_cluster(h), gap, UINT64_MAX);
+        load->prefetch(load->prefetch_arg, from, end - from);
+        n++;
+    }
+}
+
 /*
  * Requests `len` bytes of an L2 table, plus nearby tables. The upstream range covers all
  * closely spaced tables, so that one expensive request serves them all.
@@ -121,8 +145,11 @@ static void request_l2_table(struct dc_image_load *load, uint64_t index, uint64_
     image_load_request_table(load, IMAGE_TABLE_INNER, off, far - off, "an L2 table");
     if (qcow2_cluster(header_of(load)) < SMALL_CLUSTER)
         gap = DC_MAX(gap, costs / 2);
-    if (!load->fetch.in_open_range)
-        load->fetch.range = extend_over_nearby_tables(load, index, off + len, gap, UINT64_MAX);
+    if (load->fetch.in_open_range)
+        return;
+    load->fetch.range = extend_over_nearby_tables(load, index, off + len, gap, UINT64_MAX);
+    if (load->prefetch)
+        prefetch_l2_tables(load, index, gap);
 }
 
 static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,

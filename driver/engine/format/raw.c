@@ -27,6 +27,7 @@ struct format_raw {
     size_t carried;      /* Bytes in `carry`. */
     size_t block, grain; /* Capacity of `carry`, and required alignment of spans. */
     bool begun; /* The first block has been delivered, so buffers may be passed through. */
+    bool takes_offsets;   /* Buffers that are passed through keep upstream's offsets. */
     bool ended_unaligned; /* The last span was unaligned, so no more data may follow. */
 };
 
@@ -119,6 +120,8 @@ static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
         return DC_PULL_FAIL;
     }
     f->ended_unaligned = span->len % f->grain != 0;
+    if (f->takes_offsets)
+        f->pos = span->off;
     span->off = f->pos;
     return DC_PULL_SPAN;
 }
@@ -185,6 +188,12 @@ void dc_format_raw_set_start(struct dc_stage *st, uint64_t off)
 {
     assert(st->ops == &raw_ops && st->calls == 0);
     ((struct format_raw *)st)->pos = off;
+}
+
+void dc_format_raw_take_offsets(struct dc_stage *st)
+{
+    assert(st->ops == &raw_ops);
+    ((struct format_raw *)st)->takes_offsets = true;
 }
 
 /* --- The end of a raw image --- */

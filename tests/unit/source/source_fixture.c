@@ -63,6 +63,8 @@ static void take(struct t_pull *t, const struct dc_span *span)
         memcpy(t->out + span->off, span->buf, span->len);
     }
     t->bytes += span->len;
+    t->last_off = span->off;
+    t->last_len = span->len;
     t->spans++;
     t->shorts += span->len < span->cap;
 }

@@ -29,6 +29,7 @@ struct t_pull {
 
     char *out; /* the received data, at its offset */
     size_t out_cap;
+    uint64_t last_off, last_len;          /* the latest span */
     uint64_t bytes, zeros, spans, shorts; /* shorts: spans of less than the cap */
 };
 

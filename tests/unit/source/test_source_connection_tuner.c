@@ -84,6 +84,58 @@ TEST(with_threads_more_connections_follow_a_fast_one)
     assert_in_range(run_for(&d, (struct network){900 * MB, 9000 * MB, 1, false}, 5), 10, 16);
 }
 
+TEST(only_a_distant_stream_that_is_not_slow_starts_wide)
+{
+    static const struct {
+        const char *name;
+        bool expected;
+        uint64_t rate;
+        struct connection_tuner tuner;
+    } rows[] = {
+        {"a distant server", true, 3 * MB, {.latency_ms = 30}},
+        {"a near server", false, 3 * MB, {.latency_ms = DISTANT_MS}},
+        {"the link may be congested", false, MB, {.latency_ms = 100}},
+        {"one connection is already fast", false, 900 * MB, {.latency_ms = 30}},
+        {"an earlier trial has failed", false, 3 * MB, {.latency_ms = 30, .pauses = 1}},
+        {"the target is the bottleneck",
+         false,
+         3 * MB,
+         {.latency_ms = 30, .round = {.ms = 100, .blocked_ms = 60}}},
+    };
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct connection_tuner tuner = rows[i].tuner;
+
+        tuner.connections = 1;
+        if (connection_tuner_start_wide(&tuner, rows[i].rate, MOST) != rows[i].expected ||
+            tuner.connections != (rows[i].expected ? MOST : 1))
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+TEST(a_wide_start_keeps_only_the_connections_that_help)
+{
+    const struct {
+        struct network network;
+        uint64_t first_rate;
+        unsigned seconds, settled;
+    } rows[] = {
+        {throttled, 5 * MB, 2, MOST},
+        {full_link, 12 * MB, 2, 1},
+        {{5 * MB, 30 * MB, 30, false}, 5 * MB, 2, 6},
+        /* TCP slow start has hidden the stream's rate. */
+        {full_link, 3 * MB, 2, 4},
+        {full_link, 3 * MB, 52, 1},
+    };
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct download d = {.width = {.connections = 1, .latency_ms = 30}};
+
+        assert_true(connection_tuner_start_wide(&d.width, rows[i].first_rate, MOST));
+        assert_int_equal(run_for(&d, rows[i].network, rows[i].seconds), rows[i].settled);
+    }
+}
+
 TEST(a_higher_limit_is_used_at_once)
 {
     struct download d = {.width.connections = 1, .limit = 8};

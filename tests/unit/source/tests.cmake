@@ -18,6 +18,8 @@ decant_test(unit source_http
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit parallel_ranges
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
+decant_test(unit any_order
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit source_restart
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit source_registry

@@ -27,8 +27,6 @@ enum {
     PAUSE_MS = 15000,
     MAX_DOUBLINGS = 6, /* The pause doubles up to about 15 minutes. */
     GROWTH = 4,
-    /* With more latency than this, the first samples show only TCP slow start. */
-    NEAR_MS = 20,
     /* A limited request must last this many round trips, so that its own hardly matters. */
     LIMITED_REQUEST_TRIPS = 10,
     /*
@@ -41,6 +39,8 @@ enum {
 /* A connection this fast (bytes/s) is assumed not to be throttled. */
 #define STREAM_FAST   (400 * DC_MIB)
 #define STREAM_MODEST (8 * DC_MIB)
+/* A slower stream may share a congested link, which its further connections would take over. */
+#define STREAM_WIDE (2 * DC_MIB)
 /* Below this rate, measuring more connections would take minutes. */
 #define STREAM_SLOW (64 * DC_KIB)
 
@@ -53,6 +53,8 @@ static void add_sample(struct throughput_sample *sum, const struct throughput_sa
     sum->stream_ms += sample->stream_ms;
     sum->stream_bytes += sample->stream_bytes;
     sum->parts += sample->parts;
+    sum->part_bytes += sample->part_bytes;
+    sum->part_ms += sample->part_ms;
 }
 
 static uint64_t get_rate(const struct throughput_sample *sample)
@@ -116,6 +118,7 @@ static void hold_connection_count(struct connection_tuner *w, unsigned connectio
         connections > 1 ? PAUSE_MS : STREAM_PAUSE_MS + STREAM_PAUSE_CHECKS * w->check_ms;
 
     w->phase = TUNER_STEADY;
+    w->is_rate_estimated = false;
     w->connections = DC_MAX(connections, 1u);
     w->pause_ms = pause_ms << DC_MIN(w->pauses, (unsigned)MAX_DOUBLINGS);
     w->pauses++;
@@ -134,6 +137,29 @@ bool connection_tuner_wants_more(const struct connection_tuner *w)
            may_be_limited(w, w->stream_rate);
 }
 
+bool connection_tuner_is_distant(const struct connection_tuner *w)
+{
+    return w->latency_ms > DISTANT_MS;
+}
+
+bool connection_tuner_may_start_wide(const struct connection_tuner *w)
+{
+    return connection_tuner_is_distant(w) && w->connections == 1 && w->pauses == 0 &&
+           w->pause_ms == 0;
+}
+
+bool connection_tuner_start_wide(struct connection_tuner *w, uint64_t mean_rate, unsigned most)
+{
+    if (!connection_tuner_may_start_wide(w) || most <= GROWTH || mean_rate < STREAM_WIDE ||
+        !may_be_limited(w, mean_rate) || is_blocked(&w->round))
+        return false;
+    w->stream_rate = mean_rate;
+    w->is_rate_estimated = true;
+    w->check_ms = DC_MAX(w->check_ms, (uint64_t)CHECK_MIN_MS);
+    begin_trial(w, most, mean_rate);
+    return true;
+}
+
 bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t request_bytes)
 {
     if (w->connections > 1 || w->pause_ms > 0 || is_blocked(&w->check))
@@ -143,7 +169,8 @@ bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t re
     const bool is_measured = w->check_ms > 0;
     const uint64_t rate = is_measured ? w->stream_rate : get_rate(&w->check);
 
-    return w->latency_ms <= NEAR_MS &&
+    /* The first samples of a distant server show only TCP slow start. */
+    return !connection_tuner_is_distant(w) &&
            (is_measured ? connection_tuner_wants_more(w) : may_be_limited(w, rate)) &&
            rate * w->latency_ms * LIMITED_REQUEST_TRIPS / 1000 <= request_bytes;
 }
@@ -230,6 +257,7 @@ static void end_round(struct connection_tuner *w, unsigned most)
     const bool is_slow_and_few = w->stream_rate < STREAM_MODEST && w->connections <= GROWTH;
 
     w->round = (struct throughput_sample){0};
+    w->is_rate_estimated = false;
     /*
      * Range responses may be slower than the first response was. The next stream will be a
      * range response too, so forget the best rate.
@@ -282,11 +310,14 @@ void connection_tuner_update(struct connection_tuner *w, const struct throughput
     if (running > w->connections) /* Wait for surplus connections to finish their parts. */
         return;
     add_sample(&w->check, sample);
+    add_sample(&w->round, sample);
     if (w->connections == 1) {
         measure_stream(w, most);
         return;
     }
-    add_sample(&w->round, sample);
+    /* A single connection is at least as fast as each of many. */
+    if (w->is_rate_estimated && w->round.part_ms > 0)
+        w->stream_rate = DC_MAX(w->rate_before, w->round.part_bytes * 1000 / w->round.part_ms);
     if (w->phase == TUNER_TRYING_MORE)
         check_growth(w, most);
     if (is_round_over(w, running))

@@ -10,10 +10,16 @@
  * The count therefore grows while the rate per connection holds, and shrinks when that rate
  * falls. Half as many connections are tried periodically, because the single stream may have
  * been measured at a bad moment.
+ *
+ * Each step takes several round trips. A download from a distant server therefore starts with
+ * all connections, unless its stream is so slow that the link may be congested.
  */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
+
+/* With more latency than this, a server counts as distant. */
+enum { DISTANT_MS = 20 };
 
 /* Download statistics for one time interval. */
 struct throughput_sample {
@@ -23,6 +29,8 @@ struct throughput_sample {
     uint64_t receiving_ms;
     uint64_t blocked_ms; /* Time spent waiting for the disk, the CPU or a rate limit. */
     unsigned parts;      /* Number of completed range requests. */
+    /* Size and duration of those that lasted long enough to have a reliable rate. */
+    uint64_t part_bytes, part_ms;
 };
 
 /* Initialize to zero, except for `connections`. Rates are in bytes per second. */
@@ -32,6 +40,8 @@ struct connection_tuner {
     uint64_t latency_ms;  /* Time to first byte. Set by the caller. */
     bool has_threads;     /* Each connection can use its own processor. Set by the caller. */
     uint64_t stream_rate; /* Network-limited rate of a single connection, or 0 if unknown. */
+    /* After a wide start, `stream_rate` is only a lower bound until the first round ends. */
+    bool is_rate_estimated;
     /* Best rate that a slow stream has sustained for two measurements. Decays over time. */
     uint64_t best_stream_rate;
     uint64_t check_ms; /* Duration of the last measurement of `stream_rate`. */
@@ -44,7 +54,7 @@ struct connection_tuner {
 
     /*
      * Two measurement intervals. The short `check` is enough to add connections. Most other
-     * decisions wait for `round`, which covers complete parts.
+     * decisions wait for `round`, which covers complete parts, or all of a single stream.
      */
     struct throughput_sample check, round;
     unsigned limit;    /* The limit on connections at the last update. */
@@ -63,6 +73,14 @@ void connection_tuner_update(struct connection_tuner *w, const struct throughput
  * worthwhile.
  */
 bool connection_tuner_wants_more(const struct connection_tuner *w);
+bool connection_tuner_is_distant(const struct connection_tuner *w);
+/* Returns true if the server is distant, and parallel connections have not been tried yet. */
+bool connection_tuner_may_start_wide(const struct connection_tuner *w);
+/*
+ * Goes straight to `most` connections if that is justified, and then returns true. `mean_rate`
+ * is the stream's rate since its first response, including slow start and pauses.
+ */
+bool connection_tuner_start_wide(struct connection_tuner *w, uint64_t mean_rate, unsigned most);
 /*
  * Returns true if a trial is likely to follow, and the stream loses little speed by continuing
  * in requests of `request_bytes`.

@@ -276,14 +276,6 @@ static void recover_download(struct source_http *s, struct dc_err *err, bool is_
 
 /* --- Response callbacks --- */
 
-/* Returns true if received bytes must be hashed for comparison after a restart. */
-static bool needs_prefix_hash(const struct source_http *s)
-{
-    return s->from == 0 &&
-           (!s->can_resume || s->src.on_etag_change == DC_ETAG_CHANGE_UNDECIDED ||
-            s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE);
-}
-
 /*
  * Returns true if the download must restart at byte 0 and compare content, because no validator
  * can show that the file is unchanged.
@@ -408,8 +400,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
         http_standby_close(s);
     if (s->ranged && s->got > 0)
         source_http_set_range_outcome(s, DC_RANGES_JOINED);
-    const uint64_t waited_ms = dc_clock_ms() - s->requested_ms + 1;
-    s->latency_ms = s->latency_ms > 0 ? DC_MIN(s->latency_ms, waited_ms) : waited_ms;
+    source_http_record_latency(s, s->requested_ms);
     s->response.comparing = s->restarted && s->response.skip > 0;
     if (s->response.comparing)
         source_prefix_restart(s->prefix);
@@ -434,21 +425,6 @@ static bool compare_prefix(struct source_http *s, const void *data, size_t len)
                   ", and returned different data when it started over",
                   s->name, s->got);
     return false;
-}
-
-size_t source_http_put(struct source_http *s, const char *data, size_t len)
-{
-    const size_t took = receive_buffer_put(&s->buffer, data, len);
-
-    if (needs_prefix_hash(s))
-        source_prefix_add(s->prefix, data, took);
-    s->got += took;
-    s->src.buffered = s->got - s->out;
-    if (took < len)
-        s->response.rate.was_full = true;
-    if (s->response.rate.trickles == 0)
-        s->src.wait_reason[0] = '\0';
-    return took;
 }
 
 /*
@@ -672,21 +648,6 @@ static bool prefers_standby(const struct source_http *s)
     return (s->has_sought && gap <= READ_THROUGH) || dc_clock_ms() < s->refused_until_ms;
 }
 
-/*
- * Delivers data from the cached start of the file. Returns false if the next byte must come
- * from the network.
- */
-static bool replay_head(struct source_http *s)
-{
-    const uint64_t end = DC_MIN((uint64_t)s->head_cache.len, s->to);
-
-    if (s->got >= end)
-        return false;
-    (void)source_http_put(s, s->head_cache.data + s->got, (size_t)(end - s->got));
-    source_http_enter(s, s->got == source_http_range_end(s) ? HTTP_ENDED : HTTP_REPLAYING);
-    return s->state == HTTP_ENDED || s->got < end;
-}
-
 static bool wait_for_range_test(struct source_http *s)
 {
     if (s->options.ranges != DC_RANGES_TESTED || !s->src.info.seekable || s->from == 0 ||
@@ -729,7 +690,7 @@ static int request_rest(struct source_http *s, struct dc_err *err)
 int source_http_fetch(struct source_http *s, struct dc_err *err)
 {
     source_http_enter(s, HTTP_REQUESTING);
-    if (replay_head(s))
+    if (source_http_replay(s, s->head_cache.data, 0, s->head_cache.len))
         return 0;
     if (prefers_standby(s)) {
         resume_standby(s);
@@ -743,7 +704,7 @@ int source_http_fetch(struct source_http *s, struct dc_err *err)
     s->auth.waits = &s->src.wait_reason;
     if (!source_object_is_prepared(s->object))
         return prepare_object(s, err);
-    return wait_for_range_test(s) ? 0 : request_rest(s, err);
+    return wait_for_range_test(s) || http_prefetch_replay(s) ? 0 : request_rest(s, err);
 }
 
 void source_http_stop(struct source_http *s)

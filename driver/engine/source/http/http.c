@@ -8,7 +8,8 @@
  *
  * Parallel range requests may take over from the single stream (source/http/parallel_ranges.h).
  * A seek is served from the cached start of the file or from the paused standby response if
- * either is close enough, and by a range request otherwise.
+ * either is close enough, and by a range request otherwise, which source/http/prefetch.h may
+ * have sent in advance.
  *
  * Downloads resume with Range and If-Range, so that two versions of a file are never mixed. A
  * 206 must start at the first missing byte and report the same total size. A 200 must have the
@@ -27,6 +28,7 @@
  * broken or stalled connections, if the file changes, or if a seek finds that the server
  * ignores ranges.
  */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -77,12 +79,16 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
         return DC_PULL_END;
     }
     grow_receive_ring(s, span);
-    bool served = receive_buffer_pull(&s->buffer, span, last);
+    bool served = receive_buffer_pull(&s->buffer, span, last || source_http_is_at_pulled(s));
     if (s->req && receive_buffer_has_room(&s->buffer))
         dc_http_resume(s->req);
     if (s->state == HTTP_REPLAYING && receive_buffer_has_room(&s->buffer))
         dc_loop_timer_arm(s->loop, &s->retry, 0);
     parallel_ranges_on_pull(s);
+    if (!served && span->buf && parallel_ranges_pull_ahead(s, span)) {
+        s->src.pulled += span->len;
+        return DC_PULL_SPAN;
+    }
     if (!served) {
         /*
          * If the buffer was kept, wake when it is full, so any nonzero value will do. Otherwise
@@ -133,6 +139,7 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
     receive_buffer_reset(&s->buffer);
     dc_err_clear(&s->err);
     s->from = s->got = s->out = off;
+    s->any_order.to = s->any_order.pulled.n = 0;
     source_prefix_reset(s->prefix);
     s->src.buffered = 0;
     if (!dc_add(off, len, &s->to))
@@ -155,6 +162,7 @@ static void http_close(struct dc_stage *st)
     source_http_stop(s);
     http_standby_close(s);
     http_range_test_cancel(s);
+    http_prefetch_cancel(s);
     http_overwrite_check_cancel(&s->overwrite_check, s->loop);
     http_head_cache_done(&s->head_cache);
     if (s->owns_http)
@@ -186,6 +194,7 @@ bool dc_source_http_rewind(struct dc_source *src)
     src->on_etag_change = DC_ETAG_CHANGE_UNDECIDED;
     s->options.ranges = DC_RANGES_TO_RESUME;
     http_range_test_cancel(s);
+    http_prefetch_cancel(s);
     return dc_stage_seek(&src->st, 0, UINT64_MAX, &(struct dc_err){0}) == 0;
 }
 
@@ -205,6 +214,36 @@ void dc_source_http_allow_ranges(struct dc_source *src, struct dc_parallel_range
         return;
     ((struct source_http *)src)->options.parallel_ranges = ranges;
     src->stays_on_one_connection = false;
+}
+
+bool dc_source_prefers_any_order(const struct dc_source *src)
+{
+    const struct source_http *s = (const struct source_http *)src;
+
+    /* The other ways to handle a new ETag hash the data in order. */
+    return src->st.ops == &http_ops && s->options.parallel_ranges && src->info.seekable &&
+           src->on_etag_change == DC_ETAG_CHANGE_FAIL && s->latency_ms > DISTANT_MS;
+}
+
+int dc_source_allow_any_order(struct dc_source *src, uint64_t from, uint64_t to,
+                              size_t span_bytes, struct dc_err *err)
+{
+    struct source_http *s = (struct source_http *)src;
+
+    assert(src->st.ops == &http_ops && ANY_ORDER_GRAIN % span_bytes == 0);
+    if (s->buffer.ring.cap < 2 * span_bytes &&
+        source_ring_resize(&s->buffer.ring, 2 * span_bytes) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "receive buffer");
+    s->any_order.from = from;
+    /* The end of the range is always returned in order, so that nothing follows it. */
+    s->any_order.to = DC_MIN(to, source_http_range_end(s) - 1);
+    return 0;
+}
+
+void dc_source_prefetch(struct dc_source *src, uint64_t off, uint64_t len)
+{
+    if (src->st.ops == &http_ops)
+        http_prefetch_add((struct source_http *)src, off, len);
 }
 
 /*

@@ -14,19 +14,23 @@
 #include "net/loop.h"
 #include "net/url.h"
 #include "registry/client.h"
+#include "source/http/any_order.h"
 #include "source/http/bucket_object.h"
 #include "source/http/head_cache.h"
 #include "source/http/overlap.h"
 #include "source/http/overwrite_check.h"
+#include "source/http/prefetch.h"
 #include "source/http/prefix_hash.h"
+#include "source/http/pulled_ranges.h"
 #include "source/http/range_test.h"
 #include "source/http/standby_response.h"
 #include "source/receive_buffer.h"
 #include "source/source.h"
 
 enum http_state {
-    HTTP_REPLAYING, /* Delivering data from the cached start of the file. */
-    HTTP_TESTING,   /* A seek is waiting for the range test. */
+    HTTP_REPLAYING,   /* Delivering the cached start of the file, or a prefetched range. */
+    HTTP_TESTING,     /* A seek is waiting for the range test. */
+    HTTP_PREFETCHING, /* A seek is waiting for a prefetched range. */
     HTTP_REQUESTING,
     HTTP_RECEIVING,
     HTTP_IN_PARTS,
@@ -58,6 +62,12 @@ struct http_response_state {
     bool comparing;         /* Skipped bytes are being compared with those received earlier. */
     bool was_standby;
     struct http_rate_check rate;
+};
+
+/* See source/http/any_order.h. Reset by each seek. */
+struct http_any_order {
+    uint64_t from, to;
+    struct pulled_ranges pulled;
 };
 
 struct source_http {
@@ -106,7 +116,9 @@ struct source_http {
     struct source_parts *parts;
     bool (*continue_in_parts)(struct source_http *s); /* See parallel_ranges_take_over(). */
     struct overlap stream_overlap; /* What the stream received where the first part begins. */
+    struct http_any_order any_order;
     struct http_head_cache head_cache;
+    struct http_prefetch prefetch;
     struct http_standby standby;
     struct http_range_test range_test;
     struct http_overwrite_check overwrite_check;
@@ -115,6 +127,7 @@ struct source_http {
     bool lacks_provable_end, needs_provable_end;
     /* Start time of the last request, and the shortest wait for response headers so far. */
     uint64_t requested_ms, latency_ms;
+    uint64_t first_response_ms;
     /* After a rejected range, prefer resuming the paused download until this time. */
     uint64_t refused_until_ms;
     /* Timeouts while waiting for the first response. Each doubles the stall timeout. */
@@ -131,6 +144,11 @@ int source_http_fetch(struct source_http *s, struct dc_err *err);
  * Cancels the main request, its timers and any authentication, without running their callbacks.
  */
 void source_http_stop(struct source_http *s);
+/*
+ * Delivers the cached `len` bytes at file offset `off`, from the source's position on. Returns
+ * false if the next byte must come from the network.
+ */
+bool source_http_replay(struct source_http *s, const char *data, uint64_t off, size_t len);
 /* Returns the end offset of the range being read, or UINT64_MAX if unknown. */
 uint64_t source_http_range_end(const struct source_http *s);
 /* Returns true if the whole range has been received. */
@@ -209,7 +227,18 @@ void source_http_pause_stream(struct source_http *s);
  */
 void source_http_resume_stream(struct source_http *s, struct dc_err *why,
                                uint32_t retry_after_s);
-/* Appends data to the receive buffer. Returns the number of bytes that fit. */
+/*
+ * Appends data to the receive buffer, except for bytes that were pulled out of order. Returns
+ * the number of bytes consumed.
+ */
 size_t source_http_put(struct source_http *s, const char *data, size_t len);
+/* Returns true if the byte at the source's position was pulled out of order. */
+bool source_http_is_at_pulled(const struct source_http *s);
+/* Moves past such bytes. Returns false if the receive buffer has to be emptied first. */
+bool source_http_skip_pulled(struct source_http *s);
 /* Wakes the consumer if its data is ready. Must not be called inside a pull. */
 void source_http_wake(struct source_http *s);
+/* Like source_http_wake(), for data outside the receive buffer. */
+void source_http_force_wake(struct source_http *s);
+/* Call when a response begins. */
+void source_http_record_latency(struct source_http *s, uint64_t requested_ms);

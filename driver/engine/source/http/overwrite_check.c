@@ -63,6 +63,7 @@ static int send_request(struct source_http *s, struct dc_err *err)
     source_http_stop(s);
     http_standby_close(s);
     http_range_test_cancel(s);
+    http_prefetch_cancel(s);
     source_http_enter(s, HTTP_ENDED);
     return source_http_start_request(s, &range, &ev, &s->overwrite_check.req, err);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/http/parallel_ranges.h - downloads ranges (parts) of a file in parallel and delivers
- * them in order.
+ * source/http/parallel_ranges.h - downloads ranges (parts) of a file in parallel, and delivers
+ * them in order unless source/http/any_order.h allows otherwise.
  *
  *   one stream -> range test -> parts ahead of the stream -> the stream becomes the standby
  *       ^                                                               |
@@ -19,6 +19,7 @@
 #include "base/system/memory.h"
 #include "source/http/connection_tuner.h"
 
+struct dc_span;
 struct source_http;
 
 enum { PARALLEL_MIN_CONNECTIONS = 3 }; /* Two parts and the standby response. */
@@ -34,7 +35,7 @@ struct dc_parallel_ranges {
     unsigned max_connections;
     unsigned other_connections; /* Connections on which the caller downloads other files. */
     unsigned other_windows;     /* Other files that get an equal part of `window_bytes`. */
-    size_t part_bytes;          /* Maximum size of one range request. */
+    size_t part_bytes;          /* A part's share of the reorder window. */
     uint64_t window_bytes;      /* Maximum bytes buffered for parts that arrive out of order. */
     /*
      * Parts may allocate from `account` only while its total usage stays within
@@ -55,6 +56,8 @@ struct dc_parallel_ranges {
 
 /* Call after each pull, which may have freed space in the receive buffer. */
 void parallel_ranges_on_pull(struct source_http *s);
+/* Serves a pull with data beyond the source's position, if that is allowed and there is any. */
+bool parallel_ranges_pull_ahead(struct source_http *s, struct dc_span *span);
 /* Call when a limited request has ended. Returns true if the parts continue from there. */
 bool parallel_ranges_take_over(struct source_http *s);
 /* Cancels all parallel range requests and discards their data. */

@@ -12,7 +12,10 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 
     s->range_test.retry_after_s = head->retry_after_s;
     s->range_test.link_is_stale = http_is_stale_link(head);
-    return source_http_check_range(s, head, s->total - 1, s->total, &s->range_test.err) == 0;
+    if (source_http_check_range(s, head, s->total - 1, s->total, &s->range_test.err) != 0)
+        return false;
+    source_http_record_latency(s, s->range_test.requested_ms);
+    return true;
 }
 
 /*
@@ -60,7 +63,8 @@ void http_range_test_start(struct source_http *s)
 
     if (test->state != RANGE_TEST_DUE)
         return;
-    *test = (struct http_range_test){.state = RANGE_TEST_RUNNING};
+    *test =
+        (struct http_range_test){.state = RANGE_TEST_RUNNING, .requested_ms = dc_clock_ms()};
     if (source_http_request_range(s, s->total - 1, s->total, &ev, &test->req, &test->err) != 0)
         test->state = RANGE_TEST_FAILED;
 }

@@ -14,6 +14,7 @@ struct source_http;
 struct http_range_test {
     enum { RANGE_TEST_DUE, RANGE_TEST_RUNNING, RANGE_TEST_PASSED, RANGE_TEST_FAILED } state;
     struct dc_http_req *req;
+    uint64_t requested_ms;
     struct dc_err err; /* Valid in RANGE_TEST_FAILED. */
     uint32_t retry_after_s;
     bool link_is_stale; /* The server rejected a cached redirect target. */
