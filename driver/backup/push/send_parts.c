@@ -250,7 +250,9 @@ static bool is_directory(const struct dc_bucket_push *p)
     return p->store->type == &dc_store_directory;
 }
 
-/* A directory checks no part by itself, so their checksums only serve to resume or to verify. */
+/*
+ * A directory checks no part by itself, so their checksums only serve to resume or to verify.
+ */
 static bool needs_part_digests(const struct dc_bucket_push *p)
 {
     return !is_directory(p) || p->spec->read_back != DC_READ_BACK_NOTHING ||

@@ -163,7 +163,9 @@ static void extend_window(struct dc_device_reader *r, const struct dc_device_req
         r->from = r->to - DC_DEVICE_READER_BYTES;
 }
 
-/* Returns true, and counts a user of the buffer, if the window has the request's first chunk. */
+/*
+ * Returns true, and counts a user of the buffer, if the window has the request's first chunk.
+ */
 static bool acquire_chunk(struct dc_device_reader *r, const struct dc_device_request *req,
                           size_t len)
 {

@@ -43,7 +43,9 @@ static const struct signature {
 };
 
 #define HOLE_ALIGNMENT (4 * DC_KIB) /* Required by `dc_span.whole_holes`. */
-/* Holes end at multiples of this size, where a backup's blocks begin and a restore can resume. */
+/*
+ * Holes end at multiples of this size, where a backup's blocks begin and a restore can resume.
+ */
 #define HOLE_MAX_BYTES DC_GIB
 
 struct out {
@@ -67,7 +69,9 @@ struct decode {
     struct dc_memory_charge window;
     uint64_t used, made;  /* Offsets in the input and the output. */
     uint64_t wanted_from; /* Output before this offset is discarded. */
-    /* The last boundary that the codec has passed. From `made` to there, the output is zeros. */
+    /*
+     * The last boundary that the codec has passed. From `made` to there, the output is zeros.
+     */
     struct dc_stream_point frame_end;
     struct dc_stream_point zero_frame; /* The size of each frame in those zeros. */
     enum dc_codec_status status;
@@ -239,8 +243,8 @@ static size_t output_data(struct decode *d, struct out *out, const struct input_
 }
 
 /*
- * Produces some output. Call with the lock held, which is released meanwhile. Returns true if an
- * input buffer became free.
+ * Produces some output. Call with the lock held, which is released meanwhile. Returns true if
+ * an input buffer became free.
  */
 static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/zero_frame.h - recognises repetitions of a zstd frame or gzip member that contains only
- * zeros.
+ * decode/zero_frame.h - recognises repetitions of a zstd frame or gzip member that contains
+ * only zeros.
  *
  * Backups and exports store a hole as one such frame for each 512 KiB. Its bytes depend on the
  * library that wrote it, so they are learned from a frame that has been decompressed and has
@@ -27,8 +27,8 @@ struct zero_frames {
 };
 
 /*
- * Records a step that has advanced `before` to `after` within one frame. `ends_frame` means that
- * the frame is complete and valid.
+ * Records a step that has advanced `before` to `after` within one frame. `ends_frame` means
+ * that the frame is complete and valid.
  */
 void zero_frames_observe(struct zero_frames *z, const struct dc_codec_io *before,
                          const struct dc_codec_io *after, bool ends_frame);

@@ -19,7 +19,8 @@ struct dc_readback;
 struct dc_readback_events {
     /*
      * Required. Called exactly once on the event loop, with DC_OK, DC_DEVICE (mismatch or read
-     * error), DC_NO_MEMORY or DC_CANCELLED. By then the read-back is freed and has stopped using the target.
+     * error), DC_NO_MEMORY or DC_CANCELLED. By then the read-back is freed and has stopped
+     * using the target.
      */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;
