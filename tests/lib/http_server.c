@@ -120,6 +120,10 @@ static const struct t_reply *next_reply(struct t_server *s, const char *head)
     if (i < MAX_REQUESTS)
         s->request[i] = strdup(head);
     pthread_mutex_unlock(&s->lock);
+    for (const struct t_reply *r = s->script; r < s->script + s->n; r++) {
+        if (r->for_requests && fnmatch(r->for_requests, head, 0) == 0)
+            return r;
+    }
     return &s->script[i < s->n ? i : s->n - 1];
 }
 

@@ -45,6 +45,11 @@ struct t_reply {
      * in the first response of a script.
      */
     const char *missing;
+    /*
+     * Unless NULL, this response answers all requests that match this fnmatch(3) pattern, whatever their
+     * order. The first match applies.
+     */
+    const char *for_requests;
 };
 
 /* Aborts the test on failure. The script must stay valid until t_server_stop(). */

@@ -71,6 +71,8 @@ struct download {
     struct open_file files[FILES_OPEN_MAX];
     unsigned n_open, n_connected, turn;
     unsigned max_connections;
+    struct dc_source *head; /* See `download_request`. NULL once the file has taken it. */
+    uint64_t head_bytes;
     struct proxy_test proxy_test;
     struct spare_connections spare; /* Unused if the lister has no parallel ranges. */
     struct dc_memory_charge memory;
@@ -349,6 +351,11 @@ static int request_first_gap(struct open_file *f, struct dc_err *err)
     f->end = f->begun.gaps[0].to;
     if (d->lister->open_source)
         return adopt_source(f, err);
+    if (d->head) {
+        f->source = dc_steal(d->head);
+        f->end = d->head_bytes;
+        return 0;
+    }
     if (f->mode == REQUEST_RANGE)
         f->end = DC_MIN(f->end, f->at + REQUEST_MAX_BYTES);
     options.window_at = f->at;
@@ -631,6 +638,7 @@ void download_close(struct download *d)
         s3_checksum_done(&f->stored);
         free(f->buffers);
     }
+    dc_stage_close(d->head ? &d->head->st : NULL);
     dc_memory_release(&d->memory);
     free(d);
 }
@@ -645,8 +653,12 @@ int download_open(struct lister *lister, const struct download_request *request,
 {
     DC_AUTO(close_download_at) struct download *d = calloc(1, sizeof *d);
 
-    if (!d)
+    if (!d) {
+        dc_stage_close(request->head ? &request->head->st : NULL);
         return dc_fail(err, DC_NO_MEMORY, 0, "download");
+    }
+    d->head = request->head;
+    d->head_bytes = request->head_bytes;
     d->lister = d->proxy_test.lister = lister;
     d->reader.list = request->list;
     d->memory.account = lister->access.options.memory;

@@ -31,6 +31,12 @@ struct download_request {
     const struct file_meta *meta;
     const struct resume_point *point; /* Where to resume. */
     int dir;                          /* Destination directory. */
+    /*
+     * Optional source of the first `head_bytes` of a list's only file. The download owns it,
+     * even after a failure.
+     */
+    struct dc_source *head;
+    uint64_t head_bytes;
 };
 
 /* Starts a download. The lister, list and metadata must outlive it. */

@@ -13,6 +13,9 @@
  * the target with checkpoints, like any other file. If space runs out, the copy is deleted and
  * the archive is streamed instead.
  *
+ * Later archives download into memory meanwhile (layer_prefetch.h). If that may be why an
+ * archive fails, the memory is freed and that archive is read again.
+ *
  * Blocking operations (staging.h) run in a thread, one task at a time. Checkpoints are such
  * tasks, and the download continues during them.
  */
@@ -28,6 +31,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "files/download.h"
+#include "files/layer_source.h"
 #include "files/layer_unpack.h"
 #include "files/listing.h"
 #include "files/web_file.h"
@@ -49,7 +53,7 @@ enum files_state {
     FILES_LIST_AGAIN,
     FILES_NEXT_LAYER,
     FILES_COPY,
-    FILES_DROP_COPY,
+    FILES_RETRY_LAYER,
     FILES_UNPACK,
     FILES_MERGE,
     FILES_PUBLISH,
@@ -73,6 +77,7 @@ struct staging_task {
 struct layer_run {
     const struct dc_oci_blob *blob;
     bool has_copy;
+    bool keeps_copy;       /* The next attempt can use the copy. */
     struct file_list copy; /* A list that contains only the archive. */
     uint64_t resumed;      /* Bytes of the copy kept from an earlier run. */
     /* Progress of finished transfers of this archive, excluding `resumed`. */
@@ -89,8 +94,9 @@ struct dc_files_fill {
     struct staging_task task;
     /* Downloads the listed files, or later an archive. May be NULL. */
     struct download *download;
-    struct layer_unpack *unpack; /* NULL unless an archive is being unpacked. */
-    struct layer_entries layer;  /* Used by the unpacking thread, then by the merge task. */
+    struct layer_prefetch *prefetch; /* NULL before the first archive. */
+    struct layer_unpack *unpack;     /* NULL unless an archive is being unpacked. */
+    struct layer_entries layer;      /* Used by the unpacking thread, then by the merge task. */
     struct layer_run run;
     /* Totals for the files and archives that this run has finished. */
     struct download_counts past;
@@ -415,8 +421,15 @@ static int open_copy(struct dc_files_fill *f, struct dc_err *err)
         return -1;
     const struct resume_point point = {
         .next = list->length, .begun[0] = f->staging.point.copy, .n_begun = 1};
-    const struct download_request request = {
-        .list = list, .meta = &meta, .point = &point, .dir = f->staging.dir};
+    struct download_request request = {.list = list,
+                                       .meta = &meta,
+                                       .point = &point,
+                                       .dir = f->staging.dir,
+                                       .head_bytes = layer_prefetch_count_head(f->prefetch)};
+    if (request.head_bytes > 0 &&
+        layer_source_open(f->listing.lister, f->prefetch, f->run.blob, request.head_bytes,
+                          &request.head, err) != 0)
+        return -1;
     return download_open(f->listing.lister, &request, &f->download, err);
 }
 
@@ -424,6 +437,22 @@ static int open_copy(struct dc_files_fill *f, struct dc_err *err)
 static uint64_t get_remaining_limit(uint64_t most, uint64_t used)
 {
     return most == 0 ? 0 : most > used ? most - used : 1;
+}
+
+/* Tells the prefetcher which archive is next, and whether its copy has been begun. */
+static int select_prefetched_layer(struct dc_files_fill *f, struct dc_err *err)
+{
+    const struct partial_file *copy = &f->staging.point.copy;
+    const bool is_new =
+        copy->n_gaps == 1 && copy->gaps[0].to - copy->gaps[0].from == f->run.blob->bytes;
+
+    if (!f->prefetch && layer_prefetch_open(f->listing.lister, count_connections(f->spec),
+                                            &f->prefetch, err) != 0)
+        return -1;
+    layer_prefetch_begin_layer(f->prefetch, f->run.blob, f->run.has_copy && !is_new);
+    if (f->run.has_copy && copy->n_gaps == 0)
+        layer_prefetch_end_download(f->prefetch);
+    return 0;
 }
 
 static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err *err)
@@ -437,11 +466,14 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
         return end_layers(f, err);
     f->run.blob = &list->archives[l->n];
     f->run.has_copy = f->staging.point.step == LAYER_COPY;
+    if (select_prefetched_layer(f, err) != 0)
+        return FILES_NEXT_LAYER;
     if (f->run.has_copy && f->staging.point.copy.n_gaps > 0)
         return open_copy(f, err) == 0 ? FILES_COPY : FILES_NEXT_LAYER;
     const uint64_t used = l->n > 0 ? l->bytes : list->bytes;
     const struct layer_request request = {
         .lister = f->listing.lister,
+        .prefetch = f->prefetch,
         .blob = f->run.blob,
         .has_copy = f->run.has_copy,
         .entries = &f->layer,
@@ -463,6 +495,7 @@ static enum files_state copy_layer(struct dc_files_fill *f, struct dc_err *err)
     if (step_download(f, err)) {
         start_checkpoint(f);
         close_transfer(f);
+        layer_prefetch_end_download(f->prefetch);
         return FILES_NEXT_LAYER;
     }
     if (err->kind != DC_OK)
@@ -470,15 +503,16 @@ static enum files_state copy_layer(struct dc_files_fill *f, struct dc_err *err)
     return FILES_COPY;
 }
 
-static enum files_state drop_copy(struct dc_files_fill *f, struct dc_err *err)
+static enum files_state retry_layer(struct dc_files_fill *f, struct dc_err *err)
 {
     (void)err;
     if ((f->download && !download_stop(f->download)) || f->task.run)
-        return FILES_DROP_COPY;
+        return FILES_RETRY_LAYER;
     close_transfer(f);
     layer_entries_done(&f->layer);
     f->run.has_copy = false;
-    f->staging.point.step = LAYER_STREAM;
+    if (!f->run.keeps_copy)
+        f->staging.point.step = LAYER_STREAM;
     f->saved.written = f->durable;
     start_task(f, staging_begin_layer);
     return FILES_NEXT_LAYER;
@@ -516,7 +550,7 @@ static const struct {
     [FILES_LIST_AGAIN] = {list_again, DC_FILL_FLUSHING},
     [FILES_NEXT_LAYER] = {begin_next_layer, DC_FILL_WRITING},
     [FILES_COPY] = {copy_layer, DC_FILL_WRITING},
-    [FILES_DROP_COPY] = {drop_copy, DC_FILL_WRITING},
+    [FILES_RETRY_LAYER] = {retry_layer, DC_FILL_WRITING},
     [FILES_UNPACK] = {unpack_layer, DC_FILL_WRITING},
     [FILES_MERGE] = {await_merge, DC_FILL_WRITING},
     [FILES_PUBLISH] = {await_end, DC_FILL_FLUSHING},
@@ -544,15 +578,28 @@ static enum dc_pull step_states(struct dc_files_fill *f, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
+/* Returns true if another attempt at the current archive may succeed after the error `why`. */
+static bool give_up_optimisation(struct dc_files_fill *f, const struct dc_err *why)
+{
+    f->run.keeps_copy = f->state == FILES_UNPACK && why->kind == DC_NO_MEMORY;
+    if (f->run.has_copy && why->kind == DC_NO_SPACE)
+        return true;
+    if ((f->state != FILES_COPY && f->state != FILES_UNPACK) || has_task_failed(f) ||
+        !layer_prefetch_may_have_caused(f->prefetch, why))
+        return false;
+    layer_prefetch_stop(f->prefetch);
+    return true;
+}
+
 enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
 {
     enum dc_pull got = step_states(f, err);
 
-    if (got == DC_PULL_FAIL && f->run.has_copy && err->kind == DC_NO_SPACE) {
+    if (got == DC_PULL_FAIL && give_up_optimisation(f, err)) {
         dc_err_clear(err);
         if (!f->task.run)
             dc_err_clear(&f->task.err);
-        f->state = FILES_DROP_COPY;
+        f->state = FILES_RETRY_LAYER;
         got = step_states(f, err);
     }
     if (got == DC_PULL_FAIL && err->kind == DC_CORRUPT && f->access.checksum) {
@@ -563,6 +610,8 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
                                       f->access.checksum));
         (void)dc_err_set_checksum_differs(err);
     }
+    if (got == DC_PULL_WAIT && f->prefetch)
+        layer_prefetch_step(f->prefetch, count_connections(f->spec));
     tree_detect_full_backend(f->staging.target.root, err);
     return got;
 }
@@ -615,6 +664,7 @@ static void start_layer_cleanup(struct dc_files_fill *f, const struct dc_err *wh
 bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
 {
     f->staging.stop = true;
+    layer_prefetch_stop(f->prefetch);
     if ((f->download && !download_stop(f->download)) || f->task.run)
         return false;
     if (f->state != FILES_CLEANUP) {
@@ -653,10 +703,11 @@ static void report_unverified(uint64_t n, struct dc_fill_progress *p)
 
 void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progress *p)
 {
-    const struct download_counts now = get_counts(f);
+    struct download_counts now = get_counts(f);
     const char *waits =
         listing_get_wait_reason(f->state == FILES_LIST ? &f->listing : &f->again);
 
+    layer_prefetch_add_counts(f->prefetch, &now);
     *p = f->known;
     p->state = states[f->state].shown;
     p->pulled = now.pulled;
@@ -690,6 +741,7 @@ void dc_files_fill_close(struct dc_files_fill *f)
         return;
     assert(!f->task.run);
     close_transfer(f);
+    layer_prefetch_close(f->prefetch);
     layer_entries_done(&f->layer);
     listing_close(&f->again);
     listing_close(&f->listing);

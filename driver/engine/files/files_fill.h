@@ -13,7 +13,8 @@
  *   file_meta.c: parses the owner and permissions
  *   layer_entries.c, layer_merge.c: filter a tar layer and apply it to the tree
  *   staging.c: the staging directory in the target
- *   download.c, layer_unpack.c: download files, and unpack one layer
+ *   download.c: downloads files
+ *   layer_prefetch.c, layer_source.c, layer_unpack.c: download layers ahead, and unpack one
  *   name_tree.c, layer_probe.c: predict the result of unpacking layers
  *   files_probe.c, files_fill.c: the entry points for fill/
  */

@@ -11,10 +11,13 @@
 #include "files/layer_unpack.h"
 #include "files/name_tree.h"
 #include "net/loop.h"
+#include "source/http/parallel_ranges.h"
 
 /* The controller allows an hour for probing up to 8 directories. */
 #define DEADLINE_MS  120000u
 #define MEMORY_BYTES (48 * DC_MIB) /* The decoder gets half of this. */
+#define WINDOW_BYTES (32 * DC_MIB) /* For the parts of layers that arrive early. */
+#define CONNECTIONS  16u
 
 struct layer_probe {
     struct lister *lister;
@@ -22,7 +25,9 @@ struct layer_probe {
     bool is_late;
     size_t at; /* Index of the current archive. */
     uint64_t room;
-    struct file_list all;        /* Shallow copy of the lister's list, used for its counters. */
+    struct file_list all; /* Shallow copy of the lister's list, used for its counters. */
+    struct dc_parallel_ranges ranges; /* Lent to the lister. */
+    struct layer_prefetch *prefetch;
     struct layer_unpack *unpack; /* NULL unless an archive is being read. */
 
     /* Owned by the unpacking thread while it runs. */
@@ -65,6 +70,7 @@ static int open_layer(struct layer_probe *p, struct dc_err *err)
 {
     static const struct file_meta meta = {0};
     const struct layer_request request = {.lister = p->lister,
+                                          .prefetch = p->prefetch,
                                           .blob = &p->all.archives[p->at],
                                           .entries = &p->entries,
                                           .choose = count_entry,
@@ -75,6 +81,7 @@ static int open_layer(struct layer_probe *p, struct dc_err *err)
         layer_entries_init(&p->entries, &p->all, &meta, -1, err) != 0)
         return -1;
     p->entries.taken.only_counts = true;
+    layer_prefetch_begin_layer(p->prefetch, request.blob, false);
     return layer_unpack_open(&request, &p->unpack, err);
 }
 
@@ -104,6 +111,16 @@ static int merge_layer(struct layer_probe *p, struct dc_err *err)
     return name_tree_merge(&p->names, p->all.is_image, err);
 }
 
+static void restart_without_prefetching(struct layer_probe *p)
+{
+    layer_prefetch_stop(p->prefetch);
+    layer_entries_done(&p->entries);
+    name_tree_done(&p->names);
+    p->names = (struct name_tree){0};
+    p->all = *p->lister->list;
+    p->at = p->room = 0;
+}
+
 static enum dc_pull read_layers(struct layer_probe *p, struct dc_err *err)
 {
     while (p->at < p->all.n_archives) {
@@ -128,7 +145,14 @@ enum dc_pull layer_probe_step(struct layer_probe *p, struct dc_source_info *info
 {
     if (p->is_late)
         return DC_PULL_END;
-    const enum dc_pull got = read_layers(p, err);
+    enum dc_pull got = read_layers(p, err);
+    if (got == DC_PULL_FAIL && layer_prefetch_may_have_caused(p->prefetch, err)) {
+        dc_err_clear(err);
+        restart_without_prefetching(p);
+        got = read_layers(p, err);
+    }
+    if (got == DC_PULL_WAIT)
+        layer_prefetch_step(p->prefetch, CONNECTIONS);
     if (got == DC_PULL_FAIL && err->kind != DC_BAD_INPUT && err->kind != DC_NO_MEMORY &&
         !(err->kind == DC_UNSUPPORTED && p->is_refused)) {
         dc_err_clear(err);
@@ -157,15 +181,26 @@ static void on_deadline(struct dc_loop_timer *t)
 
 int layer_probe_open(struct lister *lister, struct layer_probe **ret, struct dc_err *err)
 {
-    struct layer_probe *p = calloc(1, sizeof *p);
+    dc_autofree struct layer_probe *p = calloc(1, sizeof *p);
 
     if (!p)
         return dc_fail(err, DC_NO_MEMORY, 0, "probe");
     p->lister = lister;
     p->all = *lister->list;
+    p->ranges = (struct dc_parallel_ranges){.part_bytes = WINDOW_BYTES / CONNECTIONS,
+                                            .window_bytes = WINDOW_BYTES,
+                                            .account = lister->access.options.memory,
+                                            .account_limit = 2 * WINDOW_BYTES,
+                                            .tuner.connections = 1};
+    lister->access.ranges = DC_RANGES_TESTED;
+    lister->access.parallel_ranges = &p->ranges;
+    if (layer_prefetch_open(lister, CONNECTIONS, &p->prefetch, err) != 0) {
+        lister->access.parallel_ranges = NULL;
+        return -1;
+    }
     p->deadline.fire = on_deadline;
     dc_loop_timer_arm(lister->access.loop, &p->deadline, DEADLINE_MS);
-    *ret = p;
+    *ret = dc_steal(p);
     return 0;
 }
 
@@ -175,6 +210,8 @@ void layer_probe_close(struct layer_probe *p)
         return;
     dc_loop_timer_disarm(p->lister->access.loop, &p->deadline);
     layer_unpack_close(p->unpack);
+    layer_prefetch_close(p->prefetch);
+    p->lister->access.parallel_ranges = NULL;
     layer_entries_done(&p->entries);
     name_tree_done(&p->names);
     free(p);

@@ -4,7 +4,8 @@
  * of writing them.
  *
  * The scan is limited to 2 minutes and about 50 MiB: 24 for the decoder, 16 for names, 4 for
- * each of two lists and 2 for buffers.
+ * each of two lists and 2 for buffers. It prefetches layers into another 40 MiB, if the memory
+ * account grants them.
  */
 #pragma once
 #include "files/lister.h"

@@ -8,6 +8,7 @@
 
 #include "archive/entry_path.h"
 #include "base/num.h"
+#include "files/layer_source.h"
 #include "net/loop.h"
 #include "source/registry_layer.h"
 
@@ -82,13 +83,14 @@ struct download_counts layer_unpack_get_counts(const struct layer_unpack *u)
     struct dc_archive_counts made;
 
     dc_sink_archive_counts(u->sink, &made);
-    return (struct download_counts){.pulled = u->copy < 0 ? source->pulled : 0,
-                                    .written = made.bytes,
-                                    .files = u->request.entries->files,
-                                    .retries = source->retries,
-                                    .connections = u->copy < 0 && !u->has_ended,
-                                    .is_writing = u->sink->in_flight > 0 || u->has_ended,
-                                    .wait_reason = source->wait_reason};
+    return (struct download_counts){
+        .pulled = u->copy < 0 ? source->pulled : 0,
+        .written = made.bytes,
+        .files = u->request.entries->files,
+        .retries = source->retries,
+        .connections = u->copy < 0 ? layer_source_count_connections(source) : 0,
+        .is_writing = u->sink->in_flight > 0 || u->has_ended,
+        .wait_reason = source->wait_reason};
 }
 
 void layer_unpack_close(struct layer_unpack *u)
@@ -128,14 +130,13 @@ static int open_sink(struct layer_unpack *u, struct dc_err *err)
     return dc_loop_fd_add(u->request.lister->access.loop, &u->watch, err);
 }
 
-static int open_source(struct layer_unpack *u, struct dc_source_options *options,
+static int open_source(struct layer_unpack *u, const struct dc_source_options *options,
                        struct dc_source **ret, struct dc_err *err)
 {
     const struct layer_request *r = &u->request;
-    const struct file_entry blob = {.size = r->blob->bytes, .digest = r->blob->digest};
 
     if (!r->has_copy)
-        return lister_open_file(r->lister, &blob, options, ret, err);
+        return layer_source_open(r->lister, r->prefetch, r->blob, r->blob->bytes, ret, err);
     u->copy = openat(r->dir, STAGING_COPY, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (u->copy < 0)
         return dc_fail(err, tree_target_error_kind(errno), errno, "open the copy of a layer");

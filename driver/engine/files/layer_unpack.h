@@ -2,17 +2,18 @@
 /*
  * files/layer_unpack.h - unpacks one tar layer into the directory STAGING_LAYER.
  *
- * The layer is streamed from one connection or from the file STAGING_COPY. An interrupted run
+ * The layer is streamed from the registry or from the file STAGING_COPY. An interrupted run
  * unpacks it from the start again.
  */
 #pragma once
-#include "files/download.h"
+#include "files/layer_prefetch.h"
 
 /* All pointers and descriptors must outlive the unpacker. */
 struct layer_request {
     struct lister *lister;
-    const struct dc_oci_blob *blob;
-    struct layer_entries *entries; /* Used by the unpacking thread until it ends. */
+    struct layer_prefetch *prefetch;
+    const struct dc_oci_blob *blob; /* The current archive of `prefetch`. */
+    struct layer_entries *entries;  /* Used by the unpacking thread until it ends. */
     int (*choose)(void *entries, struct dc_layer_entry *e, struct dc_err *err);
     int dir;       /* Contains the empty STAGING_LAYER directory. If -1, nothing is written. */
     bool has_copy; /* Read from STAGING_COPY in `dir`. */

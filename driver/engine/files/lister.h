@@ -22,7 +22,7 @@ struct lister_access {
     const char *version;
     const char *checksum; /* Required checksum of a single file on a web server, or NULL. */
     unsigned first_tries; /* Replaces `options.max_tries` for the first request. */
-    /* How the content of files is downloaded, as in `dc_source_options`. Zero for a probe. */
+    /* How the content of files is downloaded, as in `dc_source_options`. */
     enum dc_range_policy ranges;
     struct dc_parallel_ranges *parallel_ranges;
 };

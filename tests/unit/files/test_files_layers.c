@@ -2,13 +2,16 @@
 /* unit/files/test_files_layers.c - layers of an image on a disk that fails or is full, and their probe. tests/cli/files-layers has the real registry. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <zstd.h>
 
 #include "archive/safe_paths.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/memory.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
@@ -22,6 +25,7 @@
 #include "net/loop.h"
 
 #define LARGE (49 * DC_MIB)
+enum { LAYERS_MAX = 40 };
 
 /* --- The disk --- */
 
@@ -66,11 +70,19 @@ struct run {
     char path[FIXTURE_DIR];
     int dir;
     struct dc_loop *loop;
-    struct t_tar layers[2];
+    struct t_tar layers[LAYERS_MAX];
     size_t n_layers;
     bool ignores_ranges;
     struct dc_buf manifest;
-    struct t_reply script[256];
+    /* A response that tests may set, one for each layer, and the manifest. */
+    struct t_reply script[LAYERS_MAX + 2];
+    char patterns[LAYERS_MAX][DC_SHA256_HEX + 2];
+    unsigned connections;
+    struct dc_memory_account account;
+    uint64_t memory_limit;
+    _Atomic uint64_t memory_peak;
+    unsigned most_connections;
+    size_t requests_to_go; /* So many requests end the wait that `hold_after` causes. */
     struct t_server *server;
     char *url;
     const char *const *exclude;
@@ -80,6 +92,16 @@ struct run {
     struct dc_err err;
 };
 
+static bool may_use_memory(struct dc_memory_account *account, uint64_t bytes)
+{
+    struct run *r = dc_container_of(account, struct run, account);
+
+    if (bytes > r->memory_limit)
+        return false;
+    r->memory_peak = DC_MAX((uint64_t)r->memory_peak, bytes);
+    return true;
+}
+
 static int begin_test(void **state)
 {
     struct run *r = calloc(1, sizeof *r);
@@ -88,6 +110,8 @@ static int begin_test(void **state)
     fixture_dir(r->path);
     r->dir = open(r->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     r->manifest = (struct dc_buf)DC_BUF(DC_MIB);
+    r->account.may_use = may_use_memory;
+    r->memory_limit = UINT64_MAX;
     renames_left = -1;
     skips_minutes = false;
     *state = r;
@@ -117,26 +141,13 @@ static void add_file(struct run *r, size_t layer, const char *name, uint64_t siz
     r->n_layers = layer + 1;
 }
 
-/* The next requests get the manifest, and the layers from this one on. */
-static void serve_from(struct run *r, size_t layer)
-{
-    size_t at = r->server ? t_server_requests(r->server) : 0;
-
-    r->script[at++] = (struct t_reply){.body = r->manifest.data, .len = r->manifest.len};
-    for (; at < DC_LEN(r->script); at++, layer++) {
-        const struct t_tar *tar = &r->layers[DC_MIN(layer, r->n_layers - 1)];
-
-        r->script[at] = (struct t_reply){
-            .body = tar->data, .len = tar->len, .ignore_range = r->ignores_ranges};
-    }
-}
-
 static void start_registry(struct run *r)
 {
     char hex[DC_SHA256_HEX];
 
     if (r->server)
         t_server_stop(dc_steal(r->server));
+    memset(r->script, 0, sizeof r->script);
     dc_buf_reset(&r->manifest);
     (void)dc_buf_adds(&r->manifest,
                       "{\"schemaVersion\":2,\"config\":{\"mediaType\":"
@@ -145,8 +156,14 @@ static void start_registry(struct run *r)
         assert_int_equal(dc_sha256_hex(r->layers[i].data, r->layers[i].len, hex, &r->err), 0);
         (void)dc_buf_addf(&r->manifest, "{\"digest\":\"sha256:%s\",\"size\":%zu}%s", hex,
                           r->layers[i].len, i + 1 < r->n_layers ? "," : "]}");
+        (void)snprintf(r->patterns[i], sizeof r->patterns[i], "*%s*", hex);
+        r->script[i + 1] = (struct t_reply){.for_requests = r->patterns[i],
+                                            .body = r->layers[i].data,
+                                            .len = r->layers[i].len,
+                                            .ignore_range = r->ignores_ranges};
     }
-    serve_from(r, 0);
+    r->script[r->n_layers + 1] = (struct t_reply){
+        .for_requests = "*/manifests/*", .body = r->manifest.data, .len = r->manifest.len};
     r->server = t_server_start(r->script, DC_LEN(r->script));
     free(r->url);
     r->url = dc_asprintf(
@@ -161,6 +178,7 @@ static void on_progress(void *arg, const struct dc_fill_progress *p)
 
     assert_in_range(p->durable, r->progress.durable, p->written);
     assert_true(p->written >= r->progress.written && p->pulled >= r->progress.pulled);
+    r->most_connections = DC_MAX(r->most_connections, p->connections);
     r->progress = *p;
 }
 
@@ -177,17 +195,23 @@ static enum dc_err_kind await_end(struct run *r)
 {
     struct dc_err err = {0};
 
-    for (r->is_done = false; !r->is_done;)
+    for (r->is_done = false; !r->is_done;) {
         assert_int_equal(dc_loop_step(r->loop, 100, &err), 0);
+        if (t_server_requests(r->server) >= r->requests_to_go)
+            t_server_go(r->server);
+    }
     return r->err.kind;
 }
 
 static enum dc_err_kind run_fill(struct run *r)
 {
-    const struct dc_fill_spec spec = {
-        .source = {.kind = DC_SOURCE_FILES, .url = r->url, .exclude = r->exclude},
-        .target = DC_TARGET_DIRECTORY,
-        .target_path = r->path};
+    const struct dc_fill_spec spec = {.source = {.kind = DC_SOURCE_FILES,
+                                                 .url = r->url,
+                                                 .exclude = r->exclude,
+                                                 .memory = &r->account},
+                                      .connections = r->connections,
+                                      .target = DC_TARGET_DIRECTORY,
+                                      .target_path = r->path};
     const struct dc_fill_events events = {.progress = on_progress, .done = on_filled, .arg = r};
     struct dc_fill *fill = NULL;
 
@@ -242,9 +266,10 @@ TEST_WITH(interrupted_merge_resumes_from_any_point, begin_test, end_test)
         assert_int_equal(r->err.kind, DC_DEVICE);
         assert_true(count_merged(r) >= merged);
         merged = count_merged(r);
-        serve_from(r, merged);
         (void)run_fill(r);
         assert_false(r->progress.restarted);
+        assert_int_equal(r->progress.pulled, (merged < 1 ? r->layers[0].len : 0) +
+                                                 (merged < 2 ? r->layers[1].len : 0));
         take_files(r, 5, 1 + 64 + 128 + 256 + 512);
     }
     assert_int_equal(merged, 2);
@@ -293,8 +318,11 @@ static void on_probed(void *arg, const struct dc_source_info *info, const struct
 
 static enum dc_err_kind run_probe(struct run *r, uint64_t bytes)
 {
-    const struct dc_source_spec spec = {
-        .kind = DC_SOURCE_FILES, .url = r->url, .exclude = r->exclude, .probe_bytes = bytes};
+    const struct dc_source_spec spec = {.kind = DC_SOURCE_FILES,
+                                        .url = r->url,
+                                        .exclude = r->exclude,
+                                        .memory = &r->account,
+                                        .probe_bytes = bytes};
     const struct dc_probe_events events = {.done = on_probed, .arg = r};
     struct dc_probe *probe = NULL;
 
@@ -397,4 +425,194 @@ TEST_WITH(past_a_limit_nothing_is_known, begin_test, end_test)
     r->exclude = (const char *[]){"*9", NULL}; /* they might replace what is below */
     start_registry(r);
     expect_no_figures(r, DC_GIB);
+}
+
+/* --- Prefetching --- */
+
+/* Adds a layer with one file. No two ranges have the same content, so the digest detects a mix-up. */
+static void add_layer(struct run *r, uint64_t size)
+{
+    const size_t layer = r->n_layers;
+    char name[16];
+
+    (void)snprintf(name, sizeof name, "%zu", layer);
+    add_file(r, layer, name, size);
+    for (uint64_t at = 0; at + sizeof at <= size; at += 1000)
+        memcpy(r->layers[layer].data + T_TAR_BLOCK + at, &at, sizeof at);
+}
+
+static size_t count_requests(struct run *r, const char *pattern)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; t_server_request(r->server, i); i++)
+        n += fnmatch(pattern, t_server_request(r->server, i), 0) == 0;
+    return n;
+}
+
+static uint64_t count_served_bytes(const struct run *r)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < r->n_layers; i++)
+        bytes += r->layers[i].len;
+    return bytes;
+}
+
+static void expect_fill(struct run *r, uint64_t files, uint64_t bytes)
+{
+    (void)run_fill(r);
+    take_files(r, files, bytes);
+    assert_int_equal(r->account.used, 0);
+}
+
+static void expect_probe(struct run *r, uint64_t files, uint64_t bytes)
+{
+    assert_int_equal(run_probe(r, DC_GIB), DC_OK);
+    assert_int_equal(r->info.files, files);
+    assert_int_equal(r->info.virtual_bytes, bytes);
+}
+
+/* The registry sends the manifest, and then holds all responses until it has this many more requests. */
+static void start_holding_registry(struct run *r, size_t requests)
+{
+    start_registry(r);
+    r->script[0].hold_after = r->manifest.len + 200;
+    r->requests_to_go = 1 + requests;
+}
+
+TEST_WITH(layers_are_requested_together_within_the_connection_limit, begin_test, end_test)
+{
+    struct run *r = *state;
+
+    for (unsigned i = 0; i < LAYERS_MAX; i++)
+        add_layer(r, 1000);
+    start_holding_registry(r, 16);
+    expect_probe(r, LAYERS_MAX, LAYERS_MAX * 1000);
+    assert_int_equal(t_server_requests(r->server), 1 + LAYERS_MAX);
+    for (r->connections = 1; r->connections <= 25; r->connections *= 5) {
+        start_holding_registry(r, r->connections);
+        expect_fill(r, LAYERS_MAX, LAYERS_MAX * 1000);
+        assert_int_equal(t_server_requests(r->server), 1 + LAYERS_MAX);
+        assert_in_range(t_server_connections(r->server), r->connections, r->connections + 1);
+        assert_in_range(r->most_connections, 0, r->connections);
+        assert_int_equal(r->progress.pulled, count_served_bytes(r));
+    }
+}
+
+TEST_WITH(a_layer_is_split_into_ranges_and_a_repeated_one_is_not_requested, begin_test,
+          end_test)
+{
+    struct run *r = *state;
+
+    add_layer(r, 2500000);
+    add_file(r, 1, ".wh.0", 0);
+    t_tar_bytes(&r->layers[r->n_layers++], r->layers[0].data, r->layers[0].len);
+    start_registry(r);
+    expect_fill(r, 1, 2500000);
+    assert_int_equal(count_requests(r, "*Range: *"), 3);
+    assert_int_equal(t_server_requests(r->server), 1 + 3 + 1);
+    assert_int_equal(r->progress.pulled, r->layers[0].len + r->layers[1].len);
+}
+
+TEST_WITH(the_start_of_a_large_layer_is_prefetched, begin_test, end_test)
+{
+    struct run *r = *state;
+
+    add_layer(r, 1000);
+    add_layer(r, LARGE);
+    add_layer(r, 1000);
+    r->memory_limit = 8 * DC_MIB;
+    start_holding_registry(r, 2);
+    expect_fill(r, 3, LARGE + 2000);
+    assert_int_equal(r->progress.pulled, count_served_bytes(r));
+    assert_int_equal(count_requests(r, "*Range: bytes=0-*"), 1);
+    start_holding_registry(r, 2);
+    expect_probe(r, 3, LARGE + 2000);
+    assert_int_equal(count_requests(r, "*Range: bytes=0-*"), 1);
+}
+
+TEST_WITH(the_error_of_a_later_layer_waits_for_its_turn, begin_test, end_test)
+{
+    struct run *r = *state;
+
+    for (unsigned i = 0; i < 4; i++)
+        add_layer(r, 1000);
+    start_registry(r);
+    r->script[0] = (struct t_reply){.for_requests = r->patterns[2], .status = 404};
+    assert_int_equal(run_fill(r), DC_NOT_FOUND);
+    assert_int_equal(count_merged(r), 2);
+    assert_int_equal(r->account.used, 0);
+    r->script[0].for_requests = NULL;
+    expect_fill(r, 4, 4000);
+    assert_int_equal(r->progress.pulled, r->layers[2].len + r->layers[3].len);
+
+    start_registry(r);
+    r->layers[3].data[T_TAR_BLOCK]++;
+    assert_int_equal(run_fill(r), DC_CORRUPT);
+    assert_int_equal(count_requests(r, r->patterns[3]), 1);
+}
+
+TEST_WITH(layers_arrive_although_ranges_fail, begin_test, end_test)
+{
+    static const char zeros[3 * DC_MIB];
+    struct run *r = *state;
+
+    add_layer(r, 2500000);
+    const char *data = r->layers[0].data;
+    const size_t len = r->layers[0].len;
+    const struct t_reply faults[] = {
+        {.for_requests = "*Range: *", .status = 400},
+        {.for_requests = "*Range: bytes=[1-9]*", .status = 403},
+        {.for_requests = "*Range: bytes=[1-9]*",
+         .body = data,
+         .len = len,
+         .ignore_range = true},
+        {.for_requests = "*Range: bytes=[1-9]*", .body = zeros, .len = len},
+    };
+
+    for (size_t i = 0; i < DC_LEN(faults); i++) {
+        start_registry(r);
+        r->script[0] = faults[i];
+        expect_probe(r, 1, 2500000);
+        expect_fill(r, 1, 2500000);
+    }
+}
+
+/* A pull-through cache fetches the whole layer for each of them. */
+TEST_WITH(only_one_range_of_a_layer_is_requested_if_it_is_ignored, begin_test, end_test)
+{
+    struct run *r = *state;
+
+    add_layer(r, 2500000);
+    add_layer(r, 2500000);
+    r->ignores_ranges = true;
+    start_registry(r);
+    expect_fill(r, 2, 5000000);
+    assert_int_equal(count_requests(r, "*Range: bytes=[1-9]*"), 0);
+    assert_in_range(t_server_requests(r->server), 1 + 3, 1 + 4);
+}
+
+TEST_WITH(prefetching_leaves_the_memory_to_a_decoder, begin_test, end_test)
+{
+    struct run *r = *state;
+
+    add_layer(r, 4 * DC_MIB);
+    add_layer(r, 6 * DC_MIB);
+    struct t_tar *tar = &r->layers[0];
+    char *packed = malloc(tar->len);
+    assert_non_null(packed);
+    tar->len = ZSTD_compress(packed, tar->len, tar->data, tar->len, 3);
+    free(tar->data);
+    tar->data = packed;
+    r->connections = 1;
+    start_registry(r);
+    expect_fill(r, 2, 10 * DC_MIB);
+
+    /* That is enough for some pieces too, but not together with the decoder. */
+    r->memory_limit = r->memory_peak + DC_MIB;
+    r->connections = 0;
+    expect_fill(r, 2, 10 * DC_MIB);
+    assert_true(count_requests(r, r->patterns[0]) > 2);
+    expect_probe(r, 2, 10 * DC_MIB);
 }
