@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_library(base CONVERSION
     SOURCES err.c error_advice.c fair_share.c log.c num.c
-        crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/gmac.c crypto/md5.c
-        crypto/md5_lanes.c crypto/pem.c crypto/signed_token.c
+        crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/extents_digest.c crypto/gmac.c
+        crypto/md5.c crypto/md5_lanes.c crypto/pem.c crypto/signed_token.c
         program/complete.c program/help.c program/opts.c program/startup.c
         program/built_features.c
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c

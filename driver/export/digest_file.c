@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "base/crypto/extents_digest.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 
@@ -17,9 +18,11 @@
 struct digest_run {
     struct dc_exported_disk *exported;
     const struct dc_export_cancel_hook *watch;
-    struct dc_digest *digest; /* NULL if the pass only builds the data map. */
-    char *buf, *zeros;        /* PIECE bytes each. */
-    uint64_t total;           /* The end of the pass, for progress reports. */
+    /* Both are NULL if the pass only builds the data map. */
+    struct dc_digest *digest;
+    struct dc_extents_digest *extents_digest;
+    char *buf, *zeros; /* PIECE bytes each. */
+    uint64_t total;    /* The end of the pass, for progress reports. */
 };
 
 static void free_digest(struct dc_digest **d)
@@ -84,7 +87,9 @@ static int read_rest(struct digest_run *r, enum dc_export_format format, uint64_
         if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_exported_read(r->exported, format, at, r->total, r->buf, PIECE, &p, err) != 0 ||
             (format == DC_EXPORT_RAW && extend_map(r, at, &p, err) != 0) ||
-            (r->digest && hash_piece(r, at, &p, err) != 0))
+            (r->digest && hash_piece(r, at, &p, err) != 0) ||
+            (r->extents_digest &&
+             dc_extents_digest_add(r->extents_digest, p.zeros, r->buf, p.len, err) != 0))
             return -1;
         at += p.zeros + p.len;
         report_progress(r, at);
@@ -137,6 +142,24 @@ int dc_exported_map_data(struct dc_exported_disk *e, const struct dc_export_canc
     if (!buf)
         return dc_fail(err, DC_NO_MEMORY, 0, "map of a disk");
     return read_rest(&r, DC_EXPORT_RAW, e->marked_bytes, err);
+}
+
+int dc_exported_digest_extents(struct dc_exported_disk *e,
+                               const struct dc_export_cancel_hook *watch,
+                               char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    dc_autofree char *buf = malloc(PIECE);
+    DC_AUTO(dc_extents_digest_free_at) struct dc_extents_digest *digest = NULL;
+
+    if (!buf)
+        return dc_fail(err, DC_NO_MEMORY, 0, "digest of an export");
+    if (dc_extents_digest_new(&digest, err) != 0)
+        return -1;
+    struct digest_run r = {.exported = e, .watch = watch, .buf = buf, .extents_digest = digest};
+
+    return read_rest(&r, DC_EXPORT_RAW, 0, err) == 0
+               ? dc_extents_digest_finish(digest, ret, err)
+               : -1;
 }
 
 int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,

@@ -17,6 +17,13 @@
 int dc_exported_map_data(struct dc_exported_disk *e, const struct dc_export_cancel_hook *watch,
                          struct dc_err *err);
 /*
+ * Writes the raw disk's checksum of base/crypto/extents_digest.h, which skips holes. Also
+ * builds the data map.
+ */
+int dc_exported_digest_extents(struct dc_exported_disk *e,
+                               const struct dc_export_cancel_hook *watch,
+                               char ret[DC_DIGEST_TEXT], struct dc_err *err);
+/*
  * Reads the whole file and writes its "sha256:HEX". Afterwards, the format is readable. A raw
  * digest has to hash every hole, and also builds the data map.
  */

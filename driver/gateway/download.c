@@ -10,8 +10,11 @@
 #include <strings.h>
 
 #include "base/crypto/digest.h"
+#include "base/crypto/extents_digest.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text.h"
+#include "base/volume/extents.h"
 #include "decant/log.h"
 #include "gateway/download_request.h"
 #include "gateway/export_reader.h"
@@ -20,12 +23,15 @@
 #define HEAD_MAX 4096
 /* Prefix of a Range header that starts at offset 0. */
 #define FROM_START "bytes=0-"
+#define CHUNKED    "Transfer-Encoding: chunked\r\n"
 
 struct download {
     struct dc_gw_request *r;
     struct dc_gw_file file;
     char token[DC_GW_EXPORT_TOKEN_MAX];
     struct dc_gw_export_reader reader;
+    bool as_extents; /* The body consists of records, which count the zeros. */
+    bool chunked;
 };
 
 /* --- Responses without file content --- */
@@ -38,12 +44,14 @@ static void ask_to_wait(const struct download *d, const char *why)
     dc_gw_export_refuse(d->r, 503, d->reader.scan, &err);
 }
 
-/* Responds with "HEX  NAME", the format of sha256sum. */
+/* Responds with "HEX  NAME", the format of sha256sum, or with the checksum of the extents. */
 static void reply_checksum(struct dc_gw_request *r, const struct download *d)
 {
     const char *hex = strchr(d->reader.digest, ':');
 
-    if (hex)
+    if (dc_starts_with(d->reader.digest, DC_EXTENTS_DIGEST_PREFIX))
+        dc_gw_reply(r, 200, "OK", NULL, "%s", d->reader.digest);
+    else if (hex)
         dc_gw_reply(r, 200, "OK", NULL, "%s  %s", hex + 1, d->file.name);
     else
         ask_to_wait(d, "the checksum is being computed");
@@ -99,7 +107,9 @@ static bool send_head(struct dc_gw_request *r, const struct download *d, int sta
                 "\"%s\"\r\nCache-Control: no-store\r\nX-Content-Type-Options: "
                 "nosniff\r\nConnection: close\r\n",
                 status == 206 ? "206 Partial Content" : "200 OK",
-                d->reader.is_listing ? "text/html; charset=utf-8" : "application/octet-stream",
+                d->as_extents          ? DC_EXTENTS_TYPE
+                : d->reader.is_listing ? "text/html; charset=utf-8"
+                                       : "application/octet-stream",
                 length, d->reader.etag);
     /* A user who controls a reader pod can send any page, and all users share our origin. */
     if (d->reader.is_listing)
@@ -114,7 +124,9 @@ static bool send_range_head(struct dc_gw_request *r, const struct download *d, b
                             uint64_t first, uint64_t end)
 {
     char length[160];
-    int n = snprintf(length, sizeof length, "Content-Length: %" PRIu64 "\r\n", end - first);
+    int n = d->as_extents ? snprintf(length, sizeof length, "%s", d->chunked ? CHUNKED : "")
+                          : snprintf(length, sizeof length, "Content-Length: %" PRIu64 "\r\n",
+                                     end - first);
 
     if (part)
         (void)snprintf(length + n, sizeof length - (size_t)n,
@@ -123,18 +135,50 @@ static bool send_range_head(struct dc_gw_request *r, const struct download *d, b
     return send_head(r, d, part ? 206 : 200, length);
 }
 
+/* This and the functions below return false if the client has disconnected. */
+static bool send_bytes(struct dc_gw_request *r, const void *bytes, size_t len)
+{
+    if (len > 0 && mg_write(r->conn, bytes, len) <= 0)
+        return false;
+    r->sent += len;
+    dc_gw_metrics_sent(r->gw->metrics, len);
+    return true;
+}
+
 static bool send_zeros(struct dc_gw_request *r, uint64_t n)
 {
     static const char zeros[64 * 1024];
 
-    for (uint64_t left = n; left > 0;) {
-        size_t part = (size_t)DC_MIN(left, sizeof zeros);
-
-        if (mg_write(r->conn, zeros, part) <= 0)
+    for (uint64_t done = 0; done < n; done += sizeof zeros)
+        if (!send_bytes(r, zeros, (size_t)DC_MIN(n - done, sizeof zeros)))
             return false;
-        left -= part;
-    }
     return true;
+}
+
+/* Sends a piece as one chunk of records, or with its zeros expanded. */
+static bool send_extents(const struct download *d, const struct dc_gw_export_piece *p)
+{
+    const size_t records_len = p->n_extents / 2 * DC_EXTENT_HEADER_BYTES + p->got->data.len;
+    const bool chunked = d->as_extents && d->chunked;
+    uint64_t at = p->offset - p->skipped;
+    size_t data_at = 0;
+
+    if (chunked && mg_printf(d->r->conn, "%zx\r\n", records_len) <= 0)
+        return false;
+    for (size_t i = 0; i < p->n_extents; i += 2) {
+        const struct dc_extent e = {p->extents[i] + (i == 0 ? p->skipped : 0),
+                                    p->extents[i + 1]};
+        char header[DC_EXTENT_HEADER_BYTES];
+
+        dc_extent_write_header(at, e, header);
+        if (!(d->as_extents ? send_bytes(d->r, header, sizeof header)
+                            : send_zeros(d->r, e.zeros)) ||
+            (e.len > 0 && !send_bytes(d->r, p->got->data.data + data_at, (size_t)e.len)))
+            return false;
+        at += e.zeros + e.len;
+        data_at += (size_t)e.len;
+    }
+    return !chunked || mg_write(d->r->conn, "\r\n", 2) > 0;
 }
 
 static void log_interrupted_download(const struct download *d, uint64_t at,
@@ -155,45 +199,45 @@ static void send_file(struct dc_gw_request *r, struct download *d, uint64_t firs
 
     dc_gw_export_seek(&d->reader, first, end);
     for (uint64_t at = first; at < end;) {
-        const Decant__V1alpha1__ReadExportResponse *piece;
+        const struct dc_gw_export_piece *piece;
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
             log_interrupted_download(d, at, &err);
             return;
         }
-        if (!send_zeros(r, piece->zeros) ||
-            (piece->data.len > 0 && mg_write(r->conn, piece->data.data, piece->data.len) <= 0))
-            return; /* The client has disconnected. */
-        at += piece->zeros + piece->data.len;
-        r->sent = at - first;
-        dc_gw_metrics_sent(r->gw->metrics, piece->zeros + piece->data.len);
+        if (!send_extents(d, piece))
+            return;
+        at = piece->offset + piece->length;
         dc_gw_export_next(&d->reader);
     }
+    if (d->as_extents && d->chunked)
+        (void)mg_send_chunk(r->conn, "", 0);
 }
 
 /* --- Streaming a file of unknown length --- */
 
-static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunked)
+static void send_pieces(struct dc_gw_request *r, struct download *d)
 {
     struct dc_err err = {0};
 
     dc_gw_export_stream(&d->reader);
     for (uint64_t i = 0; i < d->reader.pieces; i++) {
-        const Decant__V1alpha1__ReadExportResponse *piece;
+        const struct dc_gw_export_piece *piece;
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
             log_interrupted_download(d, r->sent, &err);
             return; /* Omit the final chunk, so that the client detects the truncation. */
         }
-        size_t len = piece->data.len;
-        if ((chunked ? mg_send_chunk(r->conn, (const char *)piece->data.data, (unsigned)len)
-                     : mg_write(r->conn, piece->data.data, len)) <= 0)
+        const char *data = (const char *)piece->got->data.data;
+        size_t len = piece->got->data.len;
+        if ((d->chunked ? mg_send_chunk(r->conn, data, (unsigned)len)
+                        : mg_write(r->conn, data, len)) <= 0)
             return; /* The client has disconnected. */
         r->sent += len;
         dc_gw_metrics_sent(r->gw->metrics, len);
         dc_gw_export_next(&d->reader);
     }
-    if (chunked)
+    if (d->chunked)
         (void)mg_send_chunk(r->conn, "", 0);
 }
 
@@ -204,14 +248,13 @@ static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunke
 static void answer_stream(struct dc_gw_request *r, struct download *d, const char *range)
 {
     bool head = strcmp(r->method, "HEAD") == 0;
-    bool chunked = !head && strcmp(r->info->http_version, "1.0") != 0;
 
     if (range && strncasecmp(range, FROM_START, strlen(FROM_START)) != 0)
         ask_to_wait(d,
                     "the disk is being compressed for the first time, and until then only the "
                     "whole file can be downloaded");
-    else if (send_head(r, d, 200, chunked ? "Transfer-Encoding: chunked\r\n" : "") && !head)
-        send_pieces(r, d, chunked);
+    else if (send_head(r, d, 200, d->chunked ? CHUNKED : "") && !head)
+        send_pieces(r, d);
 }
 
 static void answer_file(struct dc_gw_request *r, struct download *d)
@@ -223,6 +266,7 @@ static void answer_file(struct dc_gw_request *r, struct download *d)
     bool head = strcmp(r->method, "HEAD") == 0; /* HEAD ignores the Range header. */
     if (head || (since && !dc_gw_etag_listed(since, d->reader.etag)))
         range = NULL;
+    d->chunked = !head && strcmp(r->info->http_version, "1.0") != 0;
     if (!d->reader.ready) {
         answer_stream(r, d, range);
         return;
@@ -235,6 +279,8 @@ static void answer_file(struct dc_gw_request *r, struct download *d)
                     d->reader.total);
         return;
     }
+    /* Content-Range tells the client where the records end. */
+    d->as_extents = d->file.wants_extents && d->reader.has_extents && part == DC_GW_PART;
     if (send_range_head(r, d, part == DC_GW_PART, first, end) && !head)
         send_file(r, d, first, end);
 }
@@ -281,6 +327,7 @@ bool dc_gw_handle_download(struct dc_gw_request *r)
     if (!dc_gw_file_parse(r->info->local_uri, &d.file))
         return false;
     r->protocol = DC_GW_EXPORT;
+    d.file.wants_extents = dc_is_extents_type(dc_gw_header(r, "Accept"));
     (void)snprintf(r->upload, sizeof r->upload, "%s", d.file.export);
     if (strcmp(r->method, "GET") != 0 && strcmp(r->method, "HEAD") != 0)
         dc_gw_reply(r, 405, "BadInput", "Allow: GET, HEAD\r\n", "expected GET or HEAD");

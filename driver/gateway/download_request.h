@@ -15,7 +15,9 @@ struct dc_gw_file {
     char volume[254];
     const char *format; /* Static string for ReadExportRequest.format. */
     bool checksum;      /* The request is for the file's .sha256 checksum. */
-    const char *name;   /* Static file name, such as "disk.img". */
+    /* The client accepts a body of extents, and their checksum. */
+    bool wants_extents;
+    const char *name; /* Static file name, such as "disk.img". */
     /* For a URL under dir/, the path within the volume. Otherwise NULL. Borrowed. */
     const char *path;
 };

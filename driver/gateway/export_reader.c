@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
+#include "base/volume/extents.h"
 #include "decant/log.h"
 #include "gateway/peer_health.h"
 #include "rpc/transfer.h"
@@ -99,6 +100,8 @@ static void fill_request(const struct dc_gw_export_reader *r,
     req->fill_id = (char *)(uintptr_t)r->id;
     req->token = (char *)(uintptr_t)r->token;
     req->format = (char *)(uintptr_t)r->file->format;
+    req->accepts_extents = true;
+    req->wants_extents_digest = r->file->wants_extents;
     if (r->file->path) { /* Include the preceding slash, so that the path is never empty. */
         req->path.data = (uint8_t *)(uintptr_t)(r->file->path - 1);
         req->path.len = strlen(r->file->path) + 1;
@@ -133,6 +136,7 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
     r->total = got->total;
     r->pieces = got->pieces;
     r->is_listing = got->page;
+    r->has_extents = got->has_extents;
     r->scan = (struct dc_gw_scan){got->scanned_bytes, got->scan_total};
     (void)snprintf(r->etag, sizeof r->etag, "%s", got->etag);
     (void)snprintf(r->digest, sizeof r->digest, "%s", got->digest);
@@ -177,7 +181,9 @@ static void on_done(void *arg, const struct dc_err *err)
     dc_monitor_unlock(&r->monitor);
 }
 
-static void request_piece(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
+/* Requests the piece that begins `skip` bytes after `r->next`. */
+static void request_piece(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p,
+                          uint64_t skip)
 {
     const struct dc_rpc_events events = {
         .message = on_message, .done = on_done, .arg = p, .large = DATA_FIELD, .unary = true};
@@ -185,10 +191,14 @@ static void request_piece(struct dc_gw_export_reader *r, struct dc_gw_export_pie
     struct dc_rpc_async *call = NULL;
     struct dc_err err = {0};
 
+    r->next += skip;
+    /* Aligned pieces let the agent find the disk's blocks of zeros after a resumption too. */
     *p = (struct dc_gw_export_piece){
         .asked = true,
         .offset = r->next,
-        .length = r->by_piece ? 1 : DC_MIN(r->end - r->next, PIECE_BYTES),
+        .length =
+            r->by_piece ? 1 : DC_MIN(r->end - r->next, PIECE_BYTES - r->next % PIECE_BYTES),
+        .skipped = skip,
         .reader = r};
     r->next += p->length;
     fill_request(r, &req);
@@ -229,7 +239,7 @@ static void start_prefetch(struct dc_gw_export_reader *r, uint64_t first, uint64
     r->next = first;
     r->end = end;
     for (unsigned i = 0; i < DC_GW_AHEAD && r->next < r->end; i++)
-        request_piece(r, &r->piece[i]);
+        request_piece(r, &r->piece[i], 0);
 }
 
 void dc_gw_export_seek(struct dc_gw_export_reader *r, uint64_t first, uint64_t end)
@@ -244,11 +254,20 @@ void dc_gw_export_stream(struct dc_gw_export_reader *r)
     start_prefetch(r, 0, r->pieces);
 }
 
-static bool matches_request(const struct dc_gw_export_piece *p)
+/* Sets the piece's extents. Returns false unless they cover exactly what was requested. */
+static bool read_extents(struct dc_gw_export_piece *p)
 {
+    const Decant__V1alpha1__ReadExportResponse *got = p->got;
+    uint64_t len;
+
+    p->only_extent[0] = got->zeros;
+    p->only_extent[1] = got->data.len;
+    p->extents = got->n_extents > 0 ? got->extents : p->only_extent;
+    p->n_extents = got->n_extents > 0 ? got->n_extents : DC_LEN(p->only_extent);
     if (p->reader->by_piece)
-        return p->got->zeros == 0 && p->got->data.len > 0;
-    return p->got->zeros <= p->length && p->got->zeros + p->got->data.len == p->length;
+        return got->zeros == 0 && got->n_extents == 0 && got->data.len > 0;
+    return dc_extents_measure(p->extents, p->n_extents, got->data.len, p->length, &len) &&
+           len == p->length;
 }
 
 static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
@@ -264,7 +283,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
         return -1;
     if (!p->got || (!p->got->ready && !r->by_piece))
         return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is not ready yet");
-    if (!matches_request(p))
+    if (!read_extents(p))
         return dc_fail(err, DC_INTERNAL, 0, "the agent returned a different range");
     return strcmp(p->got->etag, r->etag) == 0
                ? 0
@@ -298,11 +317,11 @@ static int reopen_export(struct dc_gw_export_reader *r, uint64_t from, struct dc
     return -1;
 }
 
-int dc_gw_export_read(struct dc_gw_export_reader *r,
-                      const Decant__V1alpha1__ReadExportResponse **ret, struct dc_err *err)
+int dc_gw_export_read(struct dc_gw_export_reader *r, const struct dc_gw_export_piece **ret,
+                      struct dc_err *err)
 {
     struct dc_gw_export_piece *p = &r->piece[r->next_piece];
-    uint64_t from = p->offset;
+    uint64_t from = p->offset - p->skipped;
 
     while (await_piece(p, err) != 0) {
         if (err->kind == DC_CHANGED || err->kind == DC_DENIED || err->kind == DC_INTERNAL ||
@@ -310,17 +329,32 @@ int dc_gw_export_read(struct dc_gw_export_reader *r,
             return -1;
         p = &r->piece[r->next_piece];
     }
-    *ret = p->got;
+    *ret = p;
     return 0;
+}
+
+/*
+ * Returns how many bytes at `r->next` are zeros, according to a piece that was delivered. Never
+ * includes the last byte, so that a piece follows them.
+ */
+static uint64_t count_skippable(const struct dc_gw_export_reader *r,
+                                const struct dc_gw_export_piece *p)
+{
+    const uint64_t requested = r->next - (p->offset + p->length), zeros = p->got->zeros_after;
+
+    if (r->by_piece || r->next >= r->end || zeros <= requested)
+        return 0;
+    return DC_MIN(zeros - requested, r->end - r->next - 1);
 }
 
 void dc_gw_export_next(struct dc_gw_export_reader *r)
 {
     struct dc_gw_export_piece *p = &r->piece[r->next_piece];
+    const uint64_t skip = count_skippable(r, p);
 
     drop_piece(p);
     if (r->next < r->end)
-        request_piece(r, p);
+        request_piece(r, p, skip);
     r->next_piece = (r->next_piece + 1) % DC_GW_AHEAD;
 }
 

@@ -5,7 +5,7 @@
  *
  * Three pieces are prefetched while one is sent to the client. Each is at most 512 KiB, which
  * bounds a download's memory. If the agent restarts or is replaced, the download continues as
- * long as the file is unchanged.
+ * long as the file is unchanged. Zeros that the agent has announced are not requested.
  */
 #pragma once
 #include <stdbool.h>
@@ -23,7 +23,12 @@ struct dc_gw_export_piece {
     /* `asked` is set when the call starts. `over` is set, under the lock, when it completes. */
     bool asked, over;
     uint64_t offset, length; /* In bytes, or in pieces if the reader's `by_piece` is set. */
+    uint64_t skipped;        /* Zeros between the previous piece and `offset`. */
     Decant__V1alpha1__ReadExportResponse *got;
+    /* As in ReadExportResponse.extents, but never empty. Set by dc_gw_export_read(). */
+    const uint64_t *extents;
+    size_t n_extents;
+    uint64_t only_extent[2]; /* For a response without a list. */
     struct dc_err err;
     struct dc_gw_export_reader *reader;
 };
@@ -39,7 +44,8 @@ struct dc_gw_export_reader {
     bool is_listing;           /* The file is an HTML directory listing. */
     bool ready;                /* If false, the file can only be streamed piece by piece. */
     uint64_t total, pieces;    /* `total` is valid only if `ready` is set. */
-    char etag[80], digest[80]; /* `digest` is empty until the agent has computed it. */
+    bool has_extents;          /* As in ReadExportResponse. */
+    char etag[80], digest[96]; /* `digest` is empty until the agent has computed it. */
     struct dc_gw_scan scan;
     bool by_piece;       /* `next` and `end` count pieces instead of bytes. */
     uint64_t next, end;  /* The range that has yet to be requested. */
@@ -72,10 +78,10 @@ void dc_gw_export_seek(struct dc_gw_export_reader *r, uint64_t first, uint64_t e
 /* Starts reading a whole file whose length is not known yet. */
 void dc_gw_export_stream(struct dc_gw_export_reader *r);
 /*
- * Waits for the next piece, which consists of zeros followed by data. `*ret` is valid until
- * dc_gw_export_next(). Fails with DC_CHANGED if the file was modified.
+ * Waits for the next piece. `*ret` is valid until dc_gw_export_next(). Fails with DC_CHANGED if
+ * the file was modified.
  */
-int dc_gw_export_read(struct dc_gw_export_reader *r,
-                      const Decant__V1alpha1__ReadExportResponse **ret, struct dc_err *err);
+int dc_gw_export_read(struct dc_gw_export_reader *r, const struct dc_gw_export_piece **ret,
+                      struct dc_err *err);
 void dc_gw_export_next(struct dc_gw_export_reader *r);
 void dc_gw_export_close(struct dc_gw_export_reader *r);

@@ -251,6 +251,28 @@ static void start_serving(void)
     start_export(req);
 }
 
+static uint64_t print_extent(uint64_t zeros, const uint8_t *data, size_t len)
+{
+    for (uint64_t i = 0; i < zeros; i++)
+        (void)putchar_unlocked(0);
+    if (len > 0)
+        (void)fwrite(data, 1, len, stdout);
+    return zeros + len;
+}
+
+/* Returns the number of bytes printed, which is at most `length`. */
+static uint64_t print_content(const TYPE(ReadExportResponse) * r, uint64_t length)
+{
+    uint64_t done = 0;
+
+    if (r->n_extents == 0)
+        return print_extent(r->zeros, r->data.data, r->data.len);
+    for (size_t i = 0, at = 0; i < r->n_extents; at += r->extents[i + 1], i += 2)
+        done += print_extent(r->extents[i], r->extents[i + 1] > 0 ? r->data.data + at : NULL,
+                             r->extents[i + 1]);
+    return done + print_extent(DC_MIN(r->zeros_after, length - done), NULL, 0);
+}
+
 /* Prints the ETag and the digest to standard error. The digest of a format is waited for. */
 static void download(void)
 {
@@ -262,17 +284,14 @@ static void download(void)
     req.format = get("format", "");
     req.path = (ProtobufCBinaryData){strlen(get("path", "")), (uint8_t *)get("path", "")};
     req.offset = get_number("offset", "0");
+    req.accepts_extents = req.wants_extents_digest = get_number("extents", "0");
     for (bool is_whole = false; !is_whole;) {
         req.length = end - req.offset;
         TYPE(ReadExportResponse) *r =
             call(&decant__v1alpha1__exports__descriptor, "ReadExport", &req.base);
 
         if (r->ready && (r->digest[0] || req.path.len > 0)) {
-            for (uint64_t i = 0; i < r->zeros; i++)
-                (void)putchar_unlocked(0);
-            if (r->data.len > 0)
-                (void)fwrite(r->data.data, 1, r->data.len, stdout);
-            req.offset += r->zeros + r->data.len;
+            req.offset += print_content(r, req.length);
             is_whole = req.offset == DC_MIN(end, r->total);
         } else {
             (void)poll(NULL, 0, 20);

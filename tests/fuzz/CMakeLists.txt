@@ -35,6 +35,7 @@ decant_fuzz(confined LINK decant_sandbox)
 decant_fuzz(bzip2 LINK decant_decode stages_of_tests)
 decant_fuzz(decode LINK decant_decode stages_of_tests)
 decant_fuzz(descriptor LINK decant_source decant_wrapper)
+decant_fuzz(extents LINK decant_base)
 decant_fuzz(file_list SOURCES store.c LINK decant_files OPTIONS -Wl,--wrap=dc_call_start)
 decant_fuzz(docker_config LINK decant_registry)
 decant_fuzz(flat SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c

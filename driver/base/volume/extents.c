@@ -13,7 +13,7 @@ bool dc_is_extents_type(const char *content_type)
 {
     const size_t len = strlen(DC_EXTENTS_TYPE);
 
-    return content_type && strcspn(content_type, "; ") == len &&
+    return content_type && strcspn(content_type, ";, ") == len &&
            strncasecmp(content_type, DC_EXTENTS_TYPE, len) == 0;
 }
 
@@ -61,6 +61,31 @@ int dc_extent_parse_header(const void *header, uint64_t off, uint64_t end,
                        " exceeds the range, which ends at %" PRIu64,
                        off, end);
     *ret = e;
+    return 0;
+}
+
+int dc_extent_parser_feed(struct dc_extent_parser *p, const void *bytes, size_t len,
+                          size_t *ret_used, struct dc_extent *ret, struct dc_err *err)
+{
+    struct dc_extent record = {0};
+
+    *ret = (struct dc_extent){.len = DC_MIN(p->data_left, len)};
+    if (p->data_left > 0) {
+        *ret_used = (size_t)ret->len;
+        p->data_left -= ret->len;
+        p->at += ret->len;
+        return 0;
+    }
+    *ret_used = DC_MIN(len, sizeof p->header - p->header_len);
+    memcpy(p->header + p->header_len, bytes, *ret_used);
+    p->header_len = (p->header_len + *ret_used) % sizeof p->header;
+    if (p->header_len > 0 || *ret_used == 0)
+        return 0;
+    if (dc_extent_parse_header(p->header, p->at, p->end, &record, err) != 0)
+        return -1;
+    ret->zeros = record.zeros;
+    p->at += record.zeros;
+    p->data_left = record.len;
     return 0;
 }
 

@@ -25,7 +25,7 @@ struct dc_extent {
     uint64_t zeros, len;
 };
 
-/* Returns true if a Content-Type, which may be NULL, specifies DC_EXTENTS_TYPE. */
+/* Returns true if a header, which may be NULL, starts with the media type DC_EXTENTS_TYPE. */
 bool dc_is_extents_type(const char *content_type);
 
 /* Returns the first extent of a buffer. */
@@ -38,6 +38,22 @@ void dc_extent_write_header(uint64_t off, struct dc_extent e, void *ret);
  */
 int dc_extent_parse_header(const void *header, uint64_t off, uint64_t end,
                            struct dc_extent *ret, struct dc_err *err);
+
+/* Splits a body into zeros and data. Initialize `at` and `end` with its range. */
+struct dc_extent_parser {
+    uint64_t at, end;
+    uint64_t data_left;
+    size_t header_len;
+    char header[DC_EXTENT_HEADER_BYTES];
+};
+
+/*
+ * Consumes the start of `len` bytes of the body, and sets `*ret_used`. These bytes stand for
+ * `ret->zeros` zeros, or are `ret->len` bytes of data, or neither. Fails like
+ * dc_extent_parse_header().
+ */
+int dc_extent_parser_feed(struct dc_extent_parser *p, const void *bytes, size_t len,
+                          size_t *ret_used, struct dc_extent *ret, struct dc_err *err);
 
 /*
  * Computes the expanded length of a gRPC message's list of `n` numbers. Returns false if the

@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/volume/extents.h"
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
 #include "export/exported_file.h"
@@ -21,6 +22,9 @@
 
 /* Interval for checking whether the disk was modified or another digest is needed. */
 #define POLL_MS 1000u
+
+/* Each format has a digest at its own index. One more covers the raw disk's extents. */
+enum { EXTENTS_DIGEST = DC_EXPORT_FORMATS, DIGESTS };
 
 struct dc_served_export {
     struct dc_agent *agent;
@@ -32,9 +36,9 @@ struct dc_served_export {
     char etag[DC_SHA256_HEX]; /* Base of the ETag. Responses append the format. */
 
     /* The following fields are protected by the monitor in struct dc_served_exports. */
-    char digest[DC_EXPORT_FORMATS][DC_DIGEST_TEXT]; /* Empty until computed. */
-    bool wanted[DC_EXPORT_FORMATS]; /* Formats whose digest should be computed. */
-    unsigned readers;               /* Number of calls using this export. */
+    char digest[DIGESTS][DC_DIGEST_TEXT]; /* Empty until computed. */
+    bool wanted[DIGESTS];                 /* The digests that should be computed. */
+    unsigned readers;                     /* Number of calls using this export. */
     struct dc_served_export *next;
 };
 
@@ -114,37 +118,38 @@ static void report_state(const struct dc_served_export *e)
 }
 
 /*
- * Returns the next format that needs a digest, or DC_EXPORT_FORMATS if there is none. The raw
+ * Returns the index of the next digest to compute, or DIGESTS if there is none. The raw
  * disk comes last: no download depends on its digest to start, and its holes must be hashed.
  */
-static enum dc_export_format find_missing_digest(struct dc_served_exports *all,
-                                                 const struct dc_served_export *e)
+static unsigned find_missing_digest(struct dc_served_exports *all,
+                                    const struct dc_served_export *e)
 {
-    enum dc_export_format found = DC_EXPORT_FORMATS;
+    unsigned found = DIGESTS;
 
     dc_monitor_lock(&all->monitor);
-    for (unsigned i = 0; i < DC_EXPORT_FORMATS; i++)
-        if (e->wanted[i] && !e->digest[i][0] &&
-            (found == DC_EXPORT_FORMATS || found == DC_EXPORT_RAW))
-            found = (enum dc_export_format)i;
+    for (unsigned i = 0; i < DIGESTS; i++)
+        if (e->wanted[i] && !e->digest[i][0] && (found == DIGESTS || found == DC_EXPORT_RAW))
+            found = i;
     dc_monitor_unlock(&all->monitor);
     return found;
 }
 
 static bool yield_to_other_formats(void *arg, struct dc_err *err);
 
-static int compute_digest(struct dc_served_export *e, enum dc_export_format format,
-                          struct dc_err *err)
+static int compute_digest(struct dc_served_export *e, unsigned which, struct dc_err *err)
 {
     const struct dc_export_cancel_hook watch = {
-        .stopped = format == DC_EXPORT_RAW ? yield_to_other_formats : is_stopped, .arg = e};
+        .stopped = which == DC_EXPORT_RAW ? yield_to_other_formats : is_stopped, .arg = e};
     struct dc_served_exports *all = &e->agent->served_exports;
     char digest[DC_DIGEST_TEXT];
 
-    if (dc_exported_digest(&e->exported, format, &watch, digest, err) != 0)
+    if (which == EXTENTS_DIGEST
+            ? dc_exported_digest_extents(&e->exported, &watch, digest, err) != 0
+            : dc_exported_digest(&e->exported, (enum dc_export_format)which, &watch, digest,
+                                 err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
-    memcpy(e->digest[format], digest, sizeof digest);
+    memcpy(e->digest[which], digest, sizeof digest);
     dc_monitor_unlock(&all->monitor);
     report_state(e);
     return 0;
@@ -154,20 +159,19 @@ static int compute_digest(struct dc_served_export *e, enum dc_export_format form
 static bool yield_to_other_formats(void *arg, struct dc_err *err)
 {
     struct dc_served_export *e = arg;
-    const enum dc_export_format format = find_missing_digest(&e->agent->served_exports, e);
+    const unsigned which = find_missing_digest(&e->agent->served_exports, e);
 
-    return (format != DC_EXPORT_RAW && compute_digest(e, format, err) != 0) ||
-           is_stopped(e, err);
+    return (which != DC_EXPORT_RAW && compute_digest(e, which, err) != 0) || is_stopped(e, err);
 }
 
 static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
 {
     while (!is_stopped(e, err)) {
-        enum dc_export_format format = find_missing_digest(&e->agent->served_exports, e);
+        const unsigned which = find_missing_digest(&e->agent->served_exports, e);
 
-        if (format == DC_EXPORT_FORMATS)
+        if (which == DIGESTS)
             (void)dc_job_sleep(e->agent->table, e->job, POLL_MS);
-        else if (compute_digest(e, format, err) != 0)
+        else if (compute_digest(e, which, err) != 0)
             return -1;
     }
     return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "the export has ended");
@@ -246,6 +250,9 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 
 #define DATA_FIELD 6u /* Field number of ReadExportResponse.data. */
 
+/* Limits the search for zeros after a response's range, which takes a step per cluster. */
+#define LOOKAHEAD_BYTES (4 * DC_GIB)
+
 #define DIGEST_PREFIX "sha256:"
 
 /* Compares in constant time. */
@@ -279,15 +286,61 @@ struct export_read {
     const Decant__V1alpha1__ReadExportRequest *req;
 };
 
+/* Returns a copy of a digest, which is empty until the job's thread has computed it. */
+static char *request_digest(const struct export_read *a, unsigned which)
+{
+    dc_monitor_lock(&a->all->monitor);
+    const bool is_new = !a->e->wanted[which];
+    char *digest = strdup(a->e->digest[which]);
+    a->e->wanted[which] = true;
+    dc_monitor_unlock(&a->all->monitor);
+    if (is_new)
+        dc_table_notify_watchers(a->e->agent->table, a->e->job); /* Wakes the job's thread. */
+    return digest;
+}
+
 static int describe_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                          struct dc_err *err)
 {
     r->etag = dc_asprintf("%.32s-%s%s", a->e->etag, dc_export_format_name(a->format),
                           dc_export_format_version(a->format));
-    dc_monitor_lock(&a->all->monitor);
-    r->digest = strdup(a->e->digest[a->format]);
-    dc_monitor_unlock(&a->all->monitor);
+    r->has_extents = a->format == DC_EXPORT_RAW && !a->e->exported.disk.tree;
+    r->digest =
+        request_digest(a, r->has_extents && a->req->wants_extents_digest ? EXTENTS_DIGEST
+                                                                         : (unsigned)a->format);
     return r->etag && r->digest ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+}
+
+/* Moves all blocks of zeros from the response's data to its extents, and looks for more. */
+static int convert_to_extents(const struct export_read *a,
+                              Decant__V1alpha1__ReadExportResponse *r, struct dc_err *err)
+{
+    const size_t len = r->data.len;
+    const uint64_t end = a->req->offset + r->zeros + len;
+    struct dc_export_piece after = {0};
+    struct dc_extent e;
+    size_t at = 0;
+
+    r->extents = calloc(2 * (len / DC_EXTENT_BLOCK_BYTES + 1), sizeof *r->extents);
+    if (!r->extents)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    r->data.len = 0;
+    do {
+        e = dc_extent_find(r->data.data + at, len - at);
+        if (r->data.len < at + e.zeros)
+            memmove(r->data.data + r->data.len, r->data.data + at + e.zeros, (size_t)e.len);
+        r->extents[r->n_extents++] = e.zeros;
+        r->extents[r->n_extents++] = e.len;
+        r->data.len += (size_t)e.len;
+        at += (size_t)(e.zeros + e.len);
+    } while (at < len);
+    r->extents[0] += r->zeros;
+    r->zeros = 0;
+    if (e.len == 0 && dc_exported_read(&a->e->exported, a->format, end, LOOKAHEAD_BYTES,
+                                       r->data.data, 0, &after, err) != 0)
+        return -1;
+    r->zeros_after = after.zeros;
+    return 0;
 }
 
 static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
@@ -304,6 +357,8 @@ static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportRe
         return -1;
     r->zeros = p.zeros;
     r->data.len = p.len;
+    if (r->has_extents && a->req->accepts_extents && convert_to_extents(a, r, err) != 0)
+        return -1;
     return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
@@ -326,9 +381,6 @@ static int serve_image(const struct export_read *a, Decant__V1alpha1__ReadExport
 {
     if (check_token(a->e, a->req->token, err) != 0)
         return -1;
-    dc_monitor_lock(&a->all->monitor);
-    a->e->wanted[a->format] = true;
-    dc_monitor_unlock(&a->all->monitor);
     r->pieces = dc_exported_piece_count(&a->e->exported, a->format);
     r->ready = dc_exported_ready(&a->e->exported, a->format);
     r->scanned_bytes = a->e->exported.scanned;

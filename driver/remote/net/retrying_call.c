@@ -135,6 +135,12 @@ static int begin_range(struct dc_call *c, const struct dc_http_head *head)
                        "the server returned a different range than requested; expected the "
                        "range from byte %" PRIu64,
                        r->at);
+    r->has_extents = r->take_zeros && dc_is_extents_type(head->content_type);
+    if (r->has_extents && !is_part)
+        return dc_fail(&c->err, DC_UNSUPPORTED, 0,
+                       "the server returned extents without a range");
+    c->records =
+        (struct dc_extent_parser){.at = r->at, .end = DC_MIN(head->range_last + 1, r->end)};
     if (c->etag[0])
         memcpy(r->etag, c->etag, sizeof r->etag);
     r->total = is_part ? head->range_total : (uint64_t)DC_MAX(head->content_length, 0);
@@ -158,6 +164,24 @@ static bool deliver_range_data(struct dc_call *c, const char *data, size_t len)
         return false;
     r->at += n;
     return skip + n == len;
+}
+
+/* Like deliver_range_data(), for a body of records. */
+static bool deliver_extents(struct dc_call *c, const char *data, size_t len)
+{
+    struct dc_call_range *r = c->read;
+
+    for (size_t done = 0, used = 0; done < len; done += used) {
+        struct dc_extent e;
+
+        if (dc_extent_parser_feed(&c->records, data + done, len - done, &used, &e, &c->err) !=
+                0 ||
+            (e.zeros > 0 && r->take_zeros(r, e.zeros, &c->err) != 0) ||
+            (e.len > 0 && r->take(r, data + done, used, &c->err) != 0))
+            return false;
+        r->at = c->records.at;
+    }
+    return true;
 }
 
 /* Returns whether the range is complete, even if the connection failed afterwards. */
@@ -222,8 +246,9 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
     struct dc_call *c = arg;
-    bool wants_more = c->read && c->status < 300 ? deliver_range_data(c, data, len)
-                                                 : dc_buf_add(&c->text, data, len);
+    bool wants_more = !c->read || c->status >= 300 ? dc_buf_add(&c->text, data, len)
+                      : c->read->has_extents       ? deliver_extents(c, data, len)
+                                                   : deliver_range_data(c, data, len);
 
     c->bytes_since_check += len;
     return wants_more ? DC_HTTP_TAKEN : DC_HTTP_STOP;

@@ -13,6 +13,7 @@
 
 #include "base/text/buf.h"
 #include "base/time/backoff.h"
+#include "base/volume/extents.h"
 #include "decant/err.h"
 #include "net/http.h"
 #include "net/loop.h"
@@ -99,6 +100,12 @@ struct dc_call_range {
      * without a retry.
      */
     int (*take)(struct dc_call_range *r, const void *data, size_t len, struct dc_err *err);
+    /*
+     * Like take(), for zeros. Required if the request accepts DC_EXTENTS_TYPE, and otherwise
+     * NULL.
+     */
+    int (*take_zeros)(struct dc_call_range *r, uint64_t len, struct dc_err *err);
+    bool has_extents; /* The latest response has that type. */
     /* The file's size, or 0 if unknown. Set before the first data is delivered. */
     uint64_t total;
     char etag[DC_ETAG_SIZE]; /* ETag of the data received so far, or "". */
@@ -156,6 +163,7 @@ struct dc_call {
     unsigned slow_checks, trickles;
     size_t sent;
     uint64_t skip; /* Bytes of this body to discard, because they precede the range's offset. */
+    struct dc_extent_parser records;
     uint32_t retry_after_s;
     char range_header[64];
     const char *range_headers[2];

@@ -7,6 +7,9 @@
  * there has been no progress for --patience seconds, where the agent's listing and scan of the
  * volume count as progress. A later run resumes the partial file; the checksum detects if the
  * disk has changed in between.
+ *
+ * A raw disk is requested as extents, with a checksum that skips zeros. An older gateway or
+ * agent ignores that, and sends every byte and their SHA-256.
  */
 #include "cli/commands.h"
 
@@ -20,6 +23,7 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/required_memory.h"
+#include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
@@ -31,6 +35,12 @@
 
 #define RETRY_DELAY_MS 1000u
 #define STALL_S        60
+#define ACCEPT_EXTENTS "Accept: " DC_EXTENTS_TYPE
+/*
+ * A few records can stand for hours of writing zeros to standard output. The request is ended
+ * and resumed after this long, so that the event loop handles signals and renews the export.
+ */
+#define STDOUT_ZEROS_NS (2 * DC_NS_PER_S)
 
 struct download {
     const struct cli_settings *s;
@@ -45,6 +55,7 @@ struct download {
     struct dc_call_range range;
     const char *url, *const *headers; /* URL and headers of the current request. */
     bool write_failed; /* The request failed because the output file could not be written. */
+    uint64_t stdout_zeros_ns; /* Time that the current request has spent writing zeros. */
     bool use_port_forward;
     uint64_t begun_ns, resumed;
     struct dc_progress_tracker scan;
@@ -78,6 +89,11 @@ static void follow_scan(struct download *d, const char *header)
     copy_display_update(&d->display, &scan);
 }
 
+static bool is_raw_disk(const struct download *d)
+{
+    return dc_ends_with(d->export.url, "/disk.img");
+}
+
 /* --- HTTP request callbacks --- */
 
 static int prepare_gateway_request(struct dc_call *c, struct dc_http_spec *spec,
@@ -95,7 +111,7 @@ static int prepare_gateway_request(struct dc_call *c, struct dc_http_spec *spec,
     spec->use_proxy_env &= !spec->connect_to;
     spec->stall_timeout_s = STALL_S;
     /* Send no Range header, which the gateway cannot serve while it first compresses a disk. */
-    if (d->range.at == 0)
+    if (d->range.at == 0 && !is_raw_disk(d))
         spec->plain_headers = NULL;
     return 0;
 }
@@ -117,17 +133,43 @@ static bool is_interrupted(void *arg)
     return d->session.interrupted;
 }
 
-static int on_download_data(struct dc_call_range *r, const void *data, size_t len,
+/* Append `len` bytes of `data`, or zeros if that is NULL. */
+static int append_to_target(struct download *d, const void *data, uint64_t len,
                             struct dc_err *err)
 {
-    struct download *d = dc_container_of(r, struct download, range);
-
-    d->write_failed = cli_target_write(&d->target, data, len, err) != 0;
+    if (d->target.size == 0)
+        d->target.uses_extents_digest = d->range.has_extents;
+    d->write_failed = data ? cli_target_write(&d->target, data, (size_t)len, err) != 0
+                           : cli_target_write_zeros(&d->target, len, err) != 0;
     if (d->write_failed)
         return -1;
     cli_note_progress(&d->session);
-    d->progress.image = d->progress.total = r->total;
+    d->progress.image = d->progress.total = d->range.total;
     show_progress(d, DC_FILL_WRITING, d->target.size);
+    return 0;
+}
+
+static int on_download_data(struct dc_call_range *r, const void *data, size_t len,
+                            struct dc_err *err)
+{
+    return append_to_target(dc_container_of(r, struct download, range), data, len, err);
+}
+
+static int on_download_zeros(struct dc_call_range *r, uint64_t len, struct dc_err *err)
+{
+    struct download *d = dc_container_of(r, struct download, range);
+
+    if (!d->target.stream_digest)
+        return append_to_target(d, NULL, len, err);
+    for (uint64_t done = 0; done < len; done += DC_MIB) {
+        const uint64_t begun_ns = dc_clock_ns();
+
+        if (append_to_target(d, NULL, DC_MIN(len - done, DC_MIB), err) != 0)
+            return -1;
+        d->stdout_zeros_ns += dc_clock_ns() - begun_ns;
+        if (d->stdout_zeros_ns >= STDOUT_ZEROS_NS)
+            return dc_fail(err, DC_CANCELLED, 0, "the download is to be resumed");
+    }
     return 0;
 }
 
@@ -187,14 +229,15 @@ static int restart_file(struct download *d, struct dc_err *err)
  * Download the part of the file that is still missing, if any. check_file() later verifies the
  * whole file.
  */
-static enum step download_remainder(struct download *d, const char *header, struct dc_err *err)
+static enum step download_remainder(struct download *d, const char *const *headers,
+                                    struct dc_err *err)
 {
     DC_AUTO(dc_call_end) struct dc_call call = {.read = &d->range};
-    const char *const headers[] = {header, NULL};
 
     d->url = d->export.url;
     d->headers = headers;
     d->range.at = d->target.size;
+    d->stdout_zeros_ns = 0;
     const enum step step = run_call(d, &call, err);
     d->headers = NULL;
     /* Start over if the disk has changed since the download began. */
@@ -205,17 +248,19 @@ static enum step get_manifests(struct download *d, struct dc_err *err)
 {
     /* Keep the VolumeExport, because the other cluster will read from it. */
     d->export.created = false;
-    return restart_file(d, err) == 0 ? download_remainder(d, "Accept: application/yaml", err)
-                                     : STEP_FAILED;
+    return restart_file(d, err) == 0
+               ? download_remainder(d, (const char *[]){"Accept: application/yaml", NULL}, err)
+               : STEP_FAILED;
 }
 
 /* Send If-Range, so that a different, shorter disk is not mistaken for a completed download. */
 static enum step get_file(struct download *d, struct dc_err *err)
 {
     char since[sizeof "If-Range: " + DC_ETAG_SIZE];
+    const char *const headers[] = {ACCEPT_EXTENTS, d->range.etag[0] ? since : NULL, NULL};
 
     (void)snprintf(since, sizeof since, "If-Range: %s", d->range.etag);
-    return download_remainder(d, d->range.etag[0] ? since : NULL, err);
+    return download_remainder(d, is_raw_disk(d) ? headers : headers + 1, err);
 }
 
 static bool on_digest(void *arg, uint64_t done)
@@ -229,18 +274,42 @@ static bool on_digest(void *arg, uint64_t done)
     return !d->session.interrupted;
 }
 
-static enum step check_file(struct download *d, struct dc_err *err)
+/* Fetch the file's checksum, and select its type in `d->target`. */
+static enum step get_checksum(struct download *d, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     DC_AUTO(dc_call_end) struct dc_call call = {0};
     dc_autofree char *url = dc_xasprintf("%s.sha256", d->export.url);
-    char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
+    static const char *const accept_extents[] = {ACCEPT_EXTENTS, NULL};
+    struct cli_target *t = &d->target;
 
     d->url = url;
+    d->headers =
+        (t->stream_digest ? t->uses_extents_digest : is_raw_disk(d)) ? accept_extents : NULL;
     const enum step step = run_call(d, &call, err);
     if (step != STEP_DONE)
         return step;
-    if (dc_checksum_parse(dc_call_text(&call), wanted, err) != 0 ||
-        cli_target_digest(&d->target, on_digest, d, digest, err) != 0)
+    const char *text = dc_call_text(&call);
+    const bool is_of_extents = dc_starts_with(text, DC_EXTENTS_DIGEST_PREFIX);
+
+    /* An older replica of the gateway has responded, and the output cannot be read again. */
+    if (t->stream_digest && t->uses_extents_digest != is_of_extents)
+        return STEP_AGAIN;
+    t->uses_extents_digest = is_of_extents;
+    if (!is_of_extents)
+        return dc_checksum_parse(text, ret, err) == 0 ? STEP_DONE : STEP_FAILED;
+    (void)snprintf(ret, DC_DIGEST_TEXT, "%.*s",
+                   (int)strspn(text, DC_EXTENTS_DIGEST_PREFIX "0123456789abcdef"), text);
+    return STEP_DONE;
+}
+
+static enum step check_file(struct download *d, struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
+    const enum step step = get_checksum(d, wanted, err);
+
+    if (step != STEP_DONE)
+        return step;
+    if (cli_target_digest(&d->target, on_digest, d, digest, err) != 0)
         return STEP_FAILED;
     if (strcmp(digest, wanted) == 0)
         return STEP_DONE;
@@ -271,7 +340,8 @@ static int retry_step(struct download *d,
                 err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience)%s",
                 d->s->stall_timeout_s,
                 d->target.stream_digest ? "" : "; the same command resumes where it stopped");
-        if (cli_pause(&d->session, RETRY_DELAY_MS, err) != 0)
+        const bool was_ended_for_zeros = d->stdout_zeros_ns >= STDOUT_ZEROS_NS;
+        if (cli_pause(&d->session, was_ended_for_zeros ? 0 : RETRY_DELAY_MS, err) != 0)
             return -1;
     }
 }
@@ -363,7 +433,7 @@ enum copy_exit cli_download(const struct cli_settings *s)
                    .on_error_status = on_refused,
                    .stopped = is_interrupted,
                    .arg = &d},
-        .range = {.end = UINT64_MAX, .take = on_download_data},
+        .range = {.end = UINT64_MAX, .take = on_download_data, .take_zeros = on_download_zeros},
         .use_port_forward = s->forward,
     };
     struct dc_err err = {0};

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/crypto/digest.h"
+#include "base/crypto/extents_digest.h"
 #include "base/system/part_file.h"
 #include "cli/common/cluster_session.h"
 #include "cli/options.h"
@@ -81,8 +82,11 @@ struct cli_target {
     const char *path;         /* Final name of the file; borrowed. */
     struct dc_part_file part; /* Unused for standard output. */
     uint64_t size;            /* Bytes written so far. */
-    /* Running checksum for standard output, which cannot be read back. NULL for a file. */
+    /* Running checksums for standard output, which cannot be read back. NULL for a file. */
     struct dc_digest *stream_digest;
+    struct dc_extents_digest *stream_extents_digest;
+    /* Selects the checksum. For standard output, it cannot change after the first byte. */
+    bool uses_extents_digest;
 };
 
 /*
@@ -95,12 +99,14 @@ void cli_target_close(struct cli_target *t);
 
 /* Append data to the file. An all-zero buffer becomes a hole. */
 int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err);
+/* Append a hole to the file, or write zeros to standard output. */
+int cli_target_write_zeros(struct cli_target *t, uint64_t len, struct dc_err *err);
 /* Truncate the file, to restart the download. */
 int cli_target_reset(struct cli_target *t, struct dc_err *err);
 
 /*
- * Compute the file's checksum as "sha256:HEX". `step` receives the progress, and can return
- * false to abort with DC_CANCELLED.
+ * Compute the file's checksum as "sha256:HEX" or "sha256-extents:HEX". `step` receives the
+ * progress, and can return false to abort with DC_CANCELLED.
  */
 int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err);

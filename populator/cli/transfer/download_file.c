@@ -14,16 +14,21 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "cli/transfer/upload.h"
 #include "decant/cleanup.h"
+
+#define READ_BYTES (256u * 1024)
 
 static int open_stdout(struct cli_target *t, struct dc_err *err)
 {
     if (isatty(STDOUT_FILENO))
         return dc_fail(err, DC_DEVICE, 0,
                        "standard output is a terminal. Redirect it to a file or a pipe");
-    return dc_digest_new("sha256", &t->stream_digest, err);
+    return dc_digest_new("sha256", &t->stream_digest, err) == 0
+               ? dc_extents_digest_new(&t->stream_extents_digest, err)
+               : -1;
 }
 
 static int write_stdout(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -31,7 +36,9 @@ static int write_stdout(struct cli_target *t, const void *data, size_t len, stru
     if (fwrite(data, 1, len, stdout) != len || fflush(stdout) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write to standard output");
     t->size += len;
-    return dc_digest_add(t->stream_digest, data, len, err);
+    return t->uses_extents_digest
+               ? dc_extents_digest_add(t->stream_extents_digest, 0, data, len, err)
+               : dc_digest_add(t->stream_digest, data, len, err);
 }
 
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err)
@@ -70,6 +77,24 @@ void cli_target_close(struct cli_target *t)
     dc_part_file_close(&t->part, !is_empty);
     if (t->stream_digest)
         dc_digest_free(dc_steal(t->stream_digest));
+    dc_extents_digest_free_at(&t->stream_extents_digest);
+}
+
+int cli_target_write_zeros(struct cli_target *t, uint64_t len, struct dc_err *err)
+{
+    static char zeros[64 * 1024];
+
+    if (t->stream_digest) {
+        for (uint64_t done = 0; done < len; done += sizeof zeros)
+            if (write_stdout(t, zeros, (size_t)DC_MIN(len - done, sizeof zeros), err) != 0)
+                return -1;
+        return 0;
+    }
+    if (ftruncate(t->part.fd, (off_t)(t->size + len)) != 0)
+        return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
+                       t->part.path);
+    t->size += len;
+    return 0;
 }
 
 int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -78,13 +103,8 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
 
     if (t->stream_digest)
         return write_stdout(t, data, len, err);
-    if (dc_all_zero(data, len)) {
-        if (ftruncate(t->part.fd, (off_t)(t->size + len)) != 0)
-            return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
-                           t->part.path);
-        t->size += len;
-        return 0;
-    }
+    if (dc_all_zero(data, len))
+        return cli_target_write_zeros(t, len, err);
     while (len > 0) {
         ssize_t n = pwrite(t->part.fd, from, len, (off_t)t->size);
 
@@ -113,12 +133,38 @@ int cli_target_reset(struct cli_target *t, struct dc_err *err)
     return 0;
 }
 
+/* Read the file back, except for its holes. */
+static int digest_extents(const struct cli_upload_file *image,
+                          bool (*step)(void *arg, uint64_t done), void *arg,
+                          char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    DC_AUTO(dc_extents_digest_free_at) struct dc_extents_digest *d = NULL;
+    dc_autofree char *part = dc_xmalloc(READ_BYTES);
+
+    if (dc_extents_digest_new(&d, err) != 0)
+        return -1;
+    for (uint64_t off = 0; off < image->size;) {
+        struct dc_extent e;
+
+        if (cli_upload_file_read_extent(image, off, part, READ_BYTES, &e, err) != 0 ||
+            dc_extents_digest_add(d, e.zeros, part, (size_t)e.len, err) != 0)
+            return -1;
+        off += e.zeros + e.len;
+        if (!step(arg, off))
+            return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    }
+    return dc_extents_digest_finish(d, ret, err);
+}
+
 int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     const struct cli_upload_file image = {
         .path = t->part.path, .fd = t->part.fd, .size = t->size};
 
+    if (t->uses_extents_digest)
+        return t->stream_digest ? dc_extents_digest_finish(t->stream_extents_digest, ret, err)
+                                : digest_extents(&image, step, arg, ret, err);
     if (t->stream_digest)
         return dc_digest_finish(t->stream_digest, ret, err);
     return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);

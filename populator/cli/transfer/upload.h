@@ -11,6 +11,7 @@
 
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
+#include "base/volume/extents.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/new_pvc.h"
 #include "cli/options.h"
@@ -66,8 +67,9 @@ void cli_upload_file_close(struct cli_upload_file *image);
 ssize_t cli_upload_file_read(const struct cli_upload_file *image, uint64_t off, void *to,
                              size_t cap, struct dc_err *err);
 
-/* Return the length of the hole at `off`, or 0 if there may be data. */
-uint64_t cli_upload_file_measure_hole(const struct cli_upload_file *image, uint64_t off);
+/* Measure the hole at `off`, or else read up to `cap` bytes. `off` must lie in the file. */
+int cli_upload_file_read_extent(const struct cli_upload_file *image, uint64_t off, void *to,
+                                size_t cap, struct dc_extent *ret, struct dc_err *err);
 
 /*
  * Compute the file's checksum. `wanted` is "ALG" or "ALG:HEX"; a mismatch with HEX fails with

@@ -49,16 +49,14 @@ uint64_t cli_extent_reader_get_offset(const struct cli_extent_reader *r)
 /* Skips a hole at `r->off`, or else fills the buffer. */
 static int skip_or_read(struct cli_extent_reader *r, struct dc_err *err)
 {
-    const uint64_t hole = cli_upload_file_measure_hole(r->image, r->off);
-    const size_t cap = (size_t)DC_MIN(r->image->size - r->off, sizeof r->buffer);
-    const ssize_t n =
-        hole > 0 ? 0 : cli_upload_file_read(r->image, r->off, r->buffer, cap, err);
+    struct dc_extent e;
 
-    if (n < 0)
+    if (cli_upload_file_read_extent(r->image, r->off, r->buffer, sizeof r->buffer, &e, err) !=
+        0)
         return -1;
-    r->off += hole;
+    r->off += e.zeros;
     r->at = 0;
-    r->len = (size_t)n;
+    r->len = (size_t)e.len;
     return 0;
 }
 

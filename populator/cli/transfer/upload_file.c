@@ -249,7 +249,8 @@ ssize_t cli_upload_file_read(const struct cli_upload_file *i, uint64_t off, void
     return (ssize_t)cap;
 }
 
-uint64_t cli_upload_file_measure_hole(const struct cli_upload_file *i, uint64_t off)
+/* Return the length of the hole at `off`, or 0 if there may be data. */
+static uint64_t measure_hole(const struct cli_upload_file *i, uint64_t off)
 {
     const uint64_t start = i->tar_header.len, size = start > 0 ? i->file_size : i->size;
     struct stat st;
@@ -262,6 +263,18 @@ uint64_t cli_upload_file_measure_hole(const struct cli_upload_file *i, uint64_t 
     if (data < 0 && errno == ENXIO && fstat(i->fd, &st) == 0)
         data = st.st_size;
     return data > (off_t)off ? DC_MIN((uint64_t)data, size) - off : 0;
+}
+
+int cli_upload_file_read_extent(const struct cli_upload_file *i, uint64_t off, void *to,
+                                size_t cap, struct dc_extent *ret, struct dc_err *err)
+{
+    const uint64_t hole = measure_hole(i, off);
+    const ssize_t n =
+        hole > 0 ? 0
+                 : cli_upload_file_read(i, off, to, (size_t)DC_MIN(i->size - off, cap), err);
+
+    *ret = (struct dc_extent){hole, (uint64_t)DC_MAX(n, 0)};
+    return n < 0 ? -1 : 0;
 }
 
 static int digest_all(const struct cli_upload_file *i, struct dc_digest *d,

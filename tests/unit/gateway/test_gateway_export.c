@@ -4,6 +4,7 @@
  * and in ranges.
  */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,6 +14,9 @@
 #include <unistd.h>
 
 #include "base/crypto/digest.h"
+#include "base/crypto/extents_digest.h"
+#include "base/num.h"
+#include "base/volume/extents.h"
 #include "decant/cleanup.h"
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
@@ -254,6 +258,78 @@ TEST_WITH(range_requests_honour_the_etag, begin, end)
     (void)snprintf(arguments, sizeof arguments, "-H 'If-None-Match: %s'", etag);
     stack_expect(s, arguments, FILES "disk.img", 304, "");
     stack_expect(s, "-H 'If-Match: \"other\"'", FILES "disk.img", 412, "start it again");
+}
+
+static void await_file(struct stack *s, const char *arguments, const char *file)
+{
+    for (int i = 0; i < 1000 && stack_curl(s, arguments, file) == 503; i++)
+        (void)poll(NULL, 0, 10);
+    stack_expect(s, arguments, file, 200, "");
+}
+
+#define ACCEPT "--no-include -H 'Accept: " DC_EXTENTS_TYPE "' "
+
+/*
+ * Downloads the disk from `first` on as extents, compares them with it, and adds them to
+ * `digest`. Returns the length of the body.
+ */
+static size_t download_extents(struct stack *s, const char *options, uint64_t first,
+                               uint64_t end, struct dc_extents_digest *digest)
+{
+    dc_autoclose int disk = open(stack_path("volume/disk.img"), O_RDONLY | O_CLOEXEC);
+    dc_autofree char *expected = malloc(IMAGE);
+    struct dc_extent_parser p = {.at = first, .end = end};
+    struct dc_err err = {0};
+    char arguments[512];
+    size_t len;
+
+    (void)snprintf(arguments, sizeof arguments,
+                   ACCEPT "%s -D - -r %" PRIu64 "-%" PRIu64 " -o %s", options, first, end - 1,
+                   stack_path("copy"));
+    stack_expect(s, arguments, FILES "disk.img", 206, "Content-Type: " DC_EXTENTS_TYPE);
+    dc_autofree char *body = t_read_file(stack_path("copy"), &len);
+    for (size_t at = 0, used; at < len; at += used) {
+        struct dc_extent e;
+
+        assert_int_equal(dc_extent_parser_feed(&p, body + at, len - at, &used, &e, &err), 0);
+        assert_int_equal(pread(disk, expected, e.len, (off_t)(p.at - e.len)), e.len);
+        assert_memory_equal(body + at, expected, e.len);
+        assert_int_equal(dc_extents_digest_add(digest, e.zeros, body + at, e.len, &err), 0);
+    }
+    assert_int_equal(p.at, end);
+    return len;
+}
+
+TEST_WITH(zeros_are_neither_sent_nor_requested_nor_hashed, begin, end)
+{
+    static const char zeros[2 * 4096];
+    const uint64_t size = DC_GIB + 1;
+    struct stack *s = ((struct exported *)*state)->s;
+    DC_AUTO(dc_extents_digest_free_at) struct dc_extents_digest *digest = NULL;
+    dc_autoclose int disk = open(stack_path("volume/disk.img"), O_WRONLY | O_CLOEXEC);
+    char wanted[DC_DIGEST_TEXT];
+    struct dc_err err = {0};
+
+    dc_rpc_client_free(s->client);
+    stack_kill(s->node, SIGTERM);
+    assert_int_equal(pwrite(disk, zeros, sizeof zeros, 600 * 1024), sizeof zeros);
+    assert_int_equal(pwrite(disk, "x", 1, (off_t)(size / 2)), 1);
+    assert_int_equal(ftruncate(disk, (off_t)size), 0);
+    spawn_agent(s, s->node_port);
+    decant__v1alpha1__export_status__free_unpacked(start_export(s), NULL);
+    await_file(s, "-I", FILES "disk.img");
+
+    assert_int_equal(dc_extents_digest_new(&digest, &err), 0);
+    assert_in_range(download_extents(s, "--http1.0", 0, DC_MIB + 1, digest), 1, DC_MIB - 8000);
+    /* Each call to the agent results in a record, and covers 512 KiB unless zeros are skipped. */
+    assert_in_range(download_extents(s, "", DC_MIB + 1, size, digest), 1,
+                    IMAGE - DC_MIB + 10000);
+    assert_int_equal(dc_extents_digest_finish(digest, wanted, &err), 0);
+    await_file(s, ACCEPT, FILES "disk.img.sha256");
+    assert_memory_equal(s->said, wanted, strlen(wanted));
+
+    stack_expect(s, ACCEPT "-D - -o /dev/null -r 0-9", FILES "disk.qcow2", 206,
+                 "Content-Length: 10");
 }
 
 /* Waits until the agent has compressed the whole disk once. */

@@ -178,6 +178,42 @@ TEST(a_failure_of_the_taker_is_not_tried_again)
     assert_int_equal(range.at, 0);
 }
 
+static int keep_zeros(struct dc_call_range *r, uint64_t len, struct dc_err *err)
+{
+    (void)err;
+    assert_true(r->at + len <= SIZE);
+    memset(got + r->at, 0, len);
+    return 0;
+}
+
+#define EXTENTS(first, text)                                                                \
+    {                                                                                       \
+        .status = 206,                                                                      \
+        .headers =                                                                          \
+            "Content-Type: " DC_EXTENTS_TYPE "\r\nContent-Range: bytes " first "-9/10\r\n", \
+        .body = (text), .len = sizeof(text) - 1, .ignore_range = true                       \
+    }
+#define NUMBER(byte)            "\0\0\0\0\0\0\0" byte
+#define RECORD(off, zeros, len) NUMBER(off) NUMBER(zeros) NUMBER(len)
+
+TEST(truncated_extents_resume_and_excess_ones_are_refused)
+{
+    const struct t_reply truncated[] = {
+        EXTENTS("0", RECORD("\0", "\3", "\2") "x"),
+        EXTENTS("4", RECORD("\4", "\0", "\1") "y" RECORD("\5", "\5", "\0"))};
+    const struct t_reply excess = EXTENTS("0", RECORD("\0", "\13", "\0"));
+    const struct dc_call_range whole = {
+        .end = UINT64_MAX, .take = keep_bytes, .take_zeros = keep_zeros};
+    struct dc_call_range range = whole;
+
+    memset(got, '?', 11);
+    assert_int_equal(run_call(truncated, 2, &range).err.kind, DC_OK);
+    assert_memory_equal(got, "\0\0\0xy\0\0\0\0\0?", 11);
+    range = whole;
+    assert_int_equal(run_call(&excess, 1, &range).err.kind, DC_BAD_INPUT);
+    assert_int_equal(range.at, 0);
+}
+
 /* Registries keep the state of an upload in its URL. */
 TEST(a_long_location_is_complete)
 {
