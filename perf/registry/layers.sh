@@ -36,7 +36,7 @@ make_layered_image()
     case $1 in
     even) for i in {1..12}; do add_layer "$1" "$i" 12000; done ;;
     tiny) for i in {1..100}; do add_layer "$1" "$i" 15; done ;;
-    huge) for i in {1..6}; do add_layer "$1" "$i" $((i < 6 ? 920 : 92000)); done ;;
+    huge) for i in {1..6}; do add_layer "$1" "$i" $((i < 6 ? 920 : 59000)); done ;;
     repeated) times=4 && for i in 1 2; do add_layer "$1" "$i" 12000; done ;;
     *) fail "there is no image $1; see --help" ;;
     esac
