@@ -57,7 +57,7 @@ struct dc_claims {
     struct dc_handover_queries handover_queries;
     bool placements_loaded; /* dc_placements_load() has counted the volumes on each node. */
 
-    struct dc_fill_stream *fill_streams; /* One stream for each agent that is running fills. */
+    struct dc_job_streams fill_streams; /* One stream for each agent that is running fills. */
     /* The probes for PVCs, and those for the status of Imports. */
     struct dc_probes probes, import_probes;
     char last_probe_node[256];  /* The node that last probed an Import. */

@@ -196,6 +196,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->handover_queries.batch_timer.fire = dc_send_handover_queries;
     c->observer.unused_spares = rt->unused_spares = json_object();
     c->agents = dc_agents_new(rt);
+    dc_fill_streams_init(c);
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
         dc_connection_watches_start(c->agents, err) != 0)
         return -1;
@@ -213,7 +214,7 @@ static void close_context(void *context)
     dc_loop_timer_disarm(loop, &c->handover_queries.batch_timer);
     dc_forget_all_handover_keys(c);
     json_decref(dc_steal(dc_work_runtime(c->work)->unused_spares));
-    dc_fill_streams_free(c);
+    dc_job_streams_done(&c->fill_streams);
     dc_connection_watches_stop(c->agents);
     dc_agents_free(c->agents);
     dc_token_exchanges_done(&c->credentials);

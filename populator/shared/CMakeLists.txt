@@ -2,7 +2,7 @@
 decant_library(shared CONVERSION
     SOURCES agent_client/agent_bundles.c agent_client/agent_calls.c agent_client/agent_endpoint.c
         agent_client/call_job.c agent_client/connection_watches.c agent_client/error_json.c agent_client/job_calls.c
-        agent_client/pod_lookup.c agent_client/remote_source.c agent_client/request_servers.c
+        agent_client/job_streams.c agent_client/pod_lookup.c agent_client/remote_source.c agent_client/request_servers.c
         agent_client/required_features.c agent_client/volume_message.c
         network/allowed_peers.c network/connection_verdict.c network/network.c network/network_cache.c
         network/network_policy.c network/network_records.c

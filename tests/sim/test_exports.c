@@ -383,6 +383,54 @@ static void pushes_a_claim(void)
     sim_within(61 * SIM_SECOND, !sim_latest(export));
 }
 
+/* Ends a push just after a poll, and returns how long its export then takes to react. */
+static uint64_t end_push(const char *name, enum dc_err_kind error)
+{
+    const json_t *export = create_export("shop", name, CLAIM, "disk", to_bucket(name));
+
+    sim_await(export_is(export, "Running", "Pushing"));
+    const json_int_t stored = dc_json_int(sim_latest(export), "status.push.storedBytes");
+    sim_advance_pushes(1);
+    sim_await(dc_json_int(sim_latest(export), "status.push.storedBytes") > stored);
+    const uint64_t ended_ms = sim_now();
+    sim_end_push(name, error);
+    sim_await(error == DC_OK ? export_is(export, "Succeeded", "Pushed")
+                             : export_is(export, "Pending", dc_err_reason(error)));
+    const uint64_t delay_ms = sim_now() - ended_ms;
+    delete_and_await(export);
+    return delay_ms;
+}
+
+static size_t count_export_updates(void)
+{
+    size_t n = 0;
+
+    for (enum dc_kube_verb verb = DC_KUBE_REPLACE; verb <= DC_KUBE_APPLY; verb++)
+        n += sim_requests(verb, DC_KUBE_VOLUMEEXPORT);
+    return n;
+}
+
+static void learns_of_the_end_of_a_push_at_once(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    give_login("shop");
+    sim_bucket_is.push_ms = SIM_DAY;
+
+    sim_bucket_is.is_silent = true;
+    const size_t first = count_export_updates();
+    const uint64_t polled_ms = end_push("polled.zst", DC_OK);
+    const size_t second = count_export_updates();
+    sim_bucket_is.is_silent = false;
+    const uint64_t watched_ms = end_push("watched.zst", DC_OK);
+    const size_t third = count_export_updates();
+    const uint64_t failed_ms = end_push("failed.zst", DC_DENIED);
+
+    sim_require_if_calm(polled_ms > 3 * SIM_SECOND);
+    /* Before a push of a user's PVC is confirmed, the watch of pods takes 1 s to catch up. */
+    sim_require_if_calm(watched_ms < SIM_SECOND + 100 && failed_ms < 100);
+    sim_require_if_calm(second > first && third - second <= second - first);
+}
+
 /* This controller or the next one tells the agent to discard the uploaded parts. */
 static void abandons_a_deleted_push(void)
 {
@@ -645,6 +693,7 @@ static const struct sim_neighbour *const around_drills[] = {
 /* All runs together take minutes, so they need SIM_SEEDS. */
 static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(serves_a_claim, .max_runs = 10),
+    WITH_AGENTS(learns_of_the_end_of_a_push_at_once, .max_runs = 4),
     WITH_AGENTS(notices_a_pod_that_writes_to_the_volume, .max_runs = 1),
     WITH_AGENTS(waits_for_its_token, .max_runs = 6),
     WITH_AGENTS(reports_a_refused_token, .serve = refuse_secrets, .max_runs = 1),

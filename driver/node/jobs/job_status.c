@@ -120,6 +120,7 @@ bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
     job->status.awaits_confirmation = true;
+    dc_job_changed(t, job, true);
     while (job->status.awaits_confirmation && !job->cancel)
         (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + 60 * DC_NS_PER_S);
     const bool is_confirmed = !job->status.awaits_confirmation;

@@ -266,6 +266,7 @@ Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
     status.phase = p.now.phase;
     status.error = p.error;
     status.waiting = p.now.waiting;
+    status.awaits_confirmation = p.now.awaits_confirmation;
     status.change = p.now.change;
     status.elapsed_ms = (uint32_t)DC_MIN(p.now.elapsed_ms, UINT32_MAX);
     if (job->kind != DC_JOB_EXPORT && !describe_fill(&p, &status))

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
 #include "shared/agent_client/error_json.h"
@@ -123,7 +122,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
         strcmp(status->fill_id, f->temporary_pvc_uid) != 0)
         return; /* The report belongs to an earlier attempt. */
     /* The agent knows the fill, even if its initial list lacked it. */
-    f->is_unreported = false;
+    f->subscription.is_unreported = false;
     if (f->state == DC_FILL_CANCELLED || status->change < f->change)
         return;
     f->change = status->change;
@@ -208,50 +207,17 @@ static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
 
 /* --- Streams --- */
 
-/* How long a stream without subscribers stays open. */
-#define IDLE_MS 30000u
+static const struct dc_err stream_ended = {.kind = DC_UNAVAILABLE,
+                                           .msg = "the agent closed the status stream"};
 
-struct dc_fill_stream {
-    struct dc_claims *claims;
-    struct dc_agent_endpoint endpoint;
-    struct dc_agent_call *call; /* The running call, or NULL. */
-    struct dc_loop_timer timer; /* Closes an idle stream. */
-    struct dc_entry *first;     /* The list of subscribed entries. */
-    struct dc_fill_stream *next;
-};
-
-static struct dc_loop *get_loop(const struct dc_fill_stream *s)
+static struct dc_entry *get_entry(struct dc_job_subscription *job)
 {
-    return dc_work_runtime(s->claims->work)->loop;
-}
-
-static void stream_free(struct dc_fill_stream *s)
-{
-    struct dc_fill_stream **at = &s->claims->fill_streams;
-
-    while (*at != s)
-        at = &(*at)->next;
-    *at = s->next;
-    if (s->call)
-        (void)dc_agent_cancel(s->call);
-    dc_loop_timer_disarm(get_loop(s), &s->timer);
-    free(s);
+    return dc_container_of(job, struct dc_entry, fill.subscription);
 }
 
 void dc_fill_stream_leave(struct dc_entry *e)
 {
-    struct dc_fill_findings *f = &e->fill;
-    struct dc_fill_stream *s = f->stream;
-
-    if (!s)
-        return;
-    *(f->stream_prev ? &f->stream_prev->fill.stream_next : &s->first) = f->stream_next;
-    if (f->stream_next)
-        f->stream_next->fill.stream_prev = f->stream_prev;
-    f->stream = NULL;
-    f->stream_next = f->stream_prev = NULL;
-    if (!s->first)
-        dc_loop_timer_arm(get_loop(s), &s->timer, IDLE_MS);
+    dc_job_stream_leave(&e->fill.subscription);
 }
 
 /* Handles a fill that its agent no longer knows. */
@@ -261,31 +227,32 @@ static void forget_fill(struct dc_claims *c, struct dc_entry *e)
     record_agent_restart(c, e);
 }
 
-static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *fill_id)
+static struct dc_entry *find_entry(struct dc_claims *c, const struct dc_job_stream *s,
+                                   const char *fill_id)
 {
-    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(s->claims->work);
-    struct dc_entry *e =
-        dc_find_claim(s->claims, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id),
-                                               DC_LABEL_CLAIM_UID));
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    struct dc_entry *e = dc_find_claim(
+        c, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id), DC_LABEL_CLAIM_UID));
 
     /*
      * Check the stream too: the agent that serves the source of a copy reports the same fill
      * ID.
      */
-    return e && e->fill.stream == s && strcmp(e->fill.temporary_pvc_uid, fill_id) == 0 ? e
-                                                                                       : NULL;
+    if (!e || e->fill.subscription.stream != s)
+        return NULL;
+    return strcmp(e->fill.temporary_pvc_uid, fill_id) == 0 ? e : NULL;
 }
 
-static void store_statuses(const struct dc_fill_stream *s,
+static void store_statuses(struct dc_claims *c, const struct dc_job_stream *s,
                            Decant__V1alpha1__FillStatus *const *fills, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        struct dc_entry *e = find_entry(s, fills[i]->fill_id);
+        struct dc_entry *e = find_entry(c, s, fills[i]->fill_id);
 
         if (!e)
             continue;
-        e->fill.is_unreported = false;
-        dc_fill_on_status(s->claims, e, fills[i]);
+        e->fill.subscription.is_unreported = false;
+        dc_fill_on_status(c, e, fills[i]);
         if (e->fill.state != DC_FILL_RUNNING && !e->fill.starting)
             dc_fill_stream_leave(e);
     }
@@ -295,138 +262,64 @@ static void store_statuses(const struct dc_fill_stream *s,
  * After a complete list, fails the running fills that the agent did not mention. Fills that are
  * still starting are skipped, because the list may be older than their StartFill.
  */
-static void fail_unreported_fills(const struct dc_fill_stream *s)
+static void fail_unreported_fills(struct dc_claims *c, const struct dc_job_stream *s)
 {
-    for (struct dc_entry *e = s->first, *next; e; e = next) {
-        next = e->fill.stream_next;
-        if (e->fill.is_unreported && e->fill.state == DC_FILL_RUNNING)
-            forget_fill(s->claims, e);
+    for (struct dc_job_subscription *job = dc_job_stream_first(s), *next; job; job = next) {
+        struct dc_entry *e = get_entry(job);
+
+        next = LIST_NEXT(job, link);
+        if (job->is_unreported && e->fill.state == DC_FILL_RUNNING)
+            forget_fill(c, e);
     }
 }
 
-static void on_update(void *arg, const ProtobufCMessage *msg)
+static void on_update(void *claims, const struct dc_job_stream *s,
+                      const Decant__V1alpha1__FillsUpdate *u)
 {
-    const Decant__V1alpha1__FillsUpdate *u = (const Decant__V1alpha1__FillsUpdate *)msg;
-    const struct dc_fill_stream *s = arg;
-
-    store_statuses(s, u->fills, u->n_fills);
+    store_statuses(claims, s, u->fills, u->n_fills);
     for (size_t i = 0; i < u->n_gone; i++) {
-        struct dc_entry *e = find_entry(s, u->gone[i]->fill_id);
+        struct dc_entry *e = find_entry(claims, s, u->gone[i]->fill_id);
 
         if (e && u->gone[i]->generation >= e->fill.generation)
-            forget_fill(s->claims, e);
+            forget_fill(claims, e);
     }
     if (u->complete)
-        fail_unreported_fills(s);
+        fail_unreported_fills(claims, s);
 }
 
-/* --- The gRPC call --- */
-
-static void fail_all_subscribers(struct dc_fill_stream *s, const struct dc_err *err)
+static void on_stream_lost(void *claims, struct dc_job_subscription *job,
+                           const struct dc_err *err)
 {
-    static const struct dc_err ended = {.kind = DC_UNAVAILABLE,
-                                        .msg = "the agent closed the status stream"};
+    struct dc_entry *e = get_entry(job);
 
-    while (s->first) {
-        struct dc_entry *e = s->first;
-
-        dc_fill_stream_leave(e);
-        if (e->fill.state != DC_FILL_RUNNING)
-            continue;
-        dc_fill_record_error(e, err->kind == DC_OK ? &ended : err);
-        dc_wake_claim(s->claims, e->uid);
-    }
-}
-
-static void on_done(void *arg, const struct dc_err *err)
-{
-    struct dc_fill_stream *s = arg;
-
-    s->call = NULL;
-    fail_all_subscribers(s, err);
-    stream_free(s);
-}
-
-static void open_stream(struct dc_fill_stream *s)
-{
-    Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
-    const struct dc_agent_events events = {
-        .message = on_update, .done = on_done, .arg = s, .stream = true};
-    struct dc_err err = {0};
-
-    for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
-        e->fill.is_unreported = true;
-    if (dc_agents_call(s->claims->agents, &s->endpoint, "WatchFills", &all.base, 0, &events,
-                       &s->call, &err) == 0)
+    if (e->fill.state != DC_FILL_RUNNING)
         return;
-    err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
-    fail_all_subscribers(s, &err);
-    stream_free(s);
-}
-
-static void close_idle_stream(struct dc_loop_timer *t)
-{
-    stream_free(dc_container_of(t, struct dc_fill_stream, timer));
+    dc_fill_record_error(e, err->kind == DC_OK ? &stream_ended : err);
+    dc_wake_claim(claims, e->uid);
 }
 
 /* --- For the reconciler --- */
 
-static struct dc_fill_stream *stream_new(struct dc_claims *c,
-                                         const struct dc_agent_endpoint *to)
+void dc_fill_streams_init(struct dc_claims *c)
 {
-    struct dc_fill_stream *s = dc_xcalloc(1, sizeof *s);
-
-    s->claims = c;
-    s->endpoint = *to;
-    s->timer.fire = close_idle_stream;
-    s->next = c->fill_streams;
-    c->fill_streams = s;
-    return s;
-}
-
-static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
-{
-    struct dc_fill_findings *f = &e->fill;
-
-    f->stream = s;
-    f->is_unreported = false;
-    f->stream_prev = NULL;
-    f->stream_next = s->first;
-    if (f->stream_next)
-        f->stream_next->fill.stream_prev = e;
-    s->first = e;
+    c->fill_streams = (struct dc_job_streams){.loop = dc_work_runtime(c->work)->loop,
+                                              .agents = c->agents,
+                                              .updated = on_update,
+                                              .lost = on_stream_lost,
+                                              .arg = c};
 }
 
 void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod)
 {
     const struct dc_agent_endpoint to = dc_agent_endpoint_of(dc_work_runtime(c->work), pod);
-    struct dc_fill_stream *s = c->fill_streams;
 
-    while (s && !dc_is_same_endpoint(&s->endpoint, &to))
-        s = s->next;
-    if (s && e->fill.stream == s)
-        return;
-    if (!s)
-        s = stream_new(c, &to);
-    dc_fill_stream_leave(e);
-    if (!s->first) /* Cancel the idle timeout. */
-        dc_loop_timer_disarm(get_loop(s), &s->timer);
-    add_entry(s, e);
+    dc_job_stream_join(&c->fill_streams, &e->fill.subscription, &to);
 }
 
 void dc_fill_stream_open(struct dc_entry *e)
 {
-    struct dc_fill_stream *s = e->fill.stream;
-
-    if (s && !s->call)
-        open_stream(s);
-}
-
-void dc_fill_streams_free(struct dc_claims *c)
-{
-    while (c->fill_streams)
-        stream_free(c->fill_streams);
+    dc_job_stream_open(&e->fill.subscription);
 }
 
 void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t generation)
@@ -442,15 +335,13 @@ void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t ge
 
 void dc_fill_handle_start_result(struct dc_entry *e, const struct dc_err *err)
 {
-    static const struct dc_err ended = {.kind = DC_UNAVAILABLE,
-                                        .msg = "the agent closed the status stream"};
     struct dc_fill_findings *f = &e->fill;
 
     f->starting = false;
     if (err->kind != DC_OK)
         dc_fill_record_error(e, err);
-    else if (f->state == DC_FILL_RUNNING && !f->stream)
-        dc_fill_record_error(e, &ended);
+    else if (f->state == DC_FILL_RUNNING && !f->subscription.stream)
+        dc_fill_record_error(e, &stream_ended);
     if (f->state != DC_FILL_RUNNING)
         dc_fill_stream_leave(e);
 }

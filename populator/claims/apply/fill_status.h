@@ -10,6 +10,8 @@
 #pragma once
 #include "claims/context.h"
 
+/* Sets up `c->fill_streams`. */
+void dc_fill_streams_init(struct dc_claims *c);
 /* Makes `e->fill` track the fill with this temporary PVC and generation. */
 void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t generation);
 /* Subscribes `e->fill` to the agent's status updates. Call it before StartFill. */
@@ -21,8 +23,6 @@ void dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
 void dc_fill_stream_open(struct dc_entry *e);
 /* Unsubscribes the entry. The stream stays open for a while, for the agent's next fill. */
 void dc_fill_stream_leave(struct dc_entry *e);
-/* Frees all streams. Every entry must have been unsubscribed. */
-void dc_fill_streams_free(struct dc_claims *c);
 
 /* Updates `e->fill` from an agent's status report. */
 void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,

@@ -78,7 +78,7 @@ void dc_secrets_forget(struct dc_secrets_findings *s)
 
 void dc_fill_forget(struct dc_fill_findings *f)
 {
-    assert(!f->stream);
+    assert(!f->subscription.stream);
     free(f->digest);
     free(f->message);
     free(f->labels);

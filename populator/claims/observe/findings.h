@@ -12,10 +12,10 @@
 #include "observe/secrets_findings.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
+#include "shared/agent_client/job_streams.h"
 #include "shared/source_spec/source_spec.h"
 
 struct dc_entry;
-struct dc_fill_stream;
 
 /*
  * The size limit of an entry's strings. Empty ones are stored as NULL, to save memory with
@@ -110,8 +110,6 @@ struct dc_fill_findings {
     uint64_t begun_ms;           /* When this controller first requested the fill. */
     uint64_t renew_ms;           /* When the agent needs new credentials, or 0 for never. */
     bool starting;               /* StartFill is in flight. */
-    /* The agent has not mentioned this fill since the stream's current call began. */
-    bool is_unreported;
     /* Whether the writer accepts an upload, and whether it has received nothing yet. */
     bool upload_ready, upload_empty;
     enum dc_volume_use use;
@@ -122,11 +120,7 @@ struct dc_fill_findings {
     /* When stopping the job on the source's node last failed. */
     uint64_t second_agent_failed_ms;
     char *second_agent_error;
-    /*
-     * The stream that updates this struct (or NULL), and the links in its list of subscribers.
-     */
-    struct dc_fill_stream *stream;
-    struct dc_entry *stream_next, *stream_prev;
+    struct dc_job_subscription subscription; /* To the stream that updates this struct. */
     uint64_t change; /* The sequence number of the last status. Older ones are ignored. */
 };
 

@@ -8,7 +8,7 @@ decant_library(exports CONVERSION
         drills/drill.c drills/drill_plan.c drills/drill_record.c drills/drill_result.c drills/drill_volume.c
         manifests/manifest_header.c manifests/manifests.c manifests/related_manifests.c
         manifests/related_objects.c
-        reader/agent_calls.c reader/cleanup.c reader/live_volume.c reader/plan.c reader/reader_pod.c reader/route.c
+        reader/agent_calls.c reader/cleanup.c reader/job_watch.c reader/live_volume.c reader/plan.c reader/reader_pod.c reader/route.c
         reader/snapshot_copy.c reader/stall_reports.c reader/substitute_classes.c reader/validity.c
         reader/volume.c reader/worker_pod.c
         transfer/bucket_calls.c transfer/bucket_pods.c transfer/capture_facts.c transfer/captures.c

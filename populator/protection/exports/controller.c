@@ -363,6 +363,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;
     c->agents = dc_agents_new(rt);
+    dc_ex_job_watches_init(c);
     return dc_connection_watches_start(c->agents, err);
 }
 
@@ -370,6 +371,7 @@ static void close_context(void *context)
 {
     struct dc_ex_context *c = context;
 
+    dc_job_streams_done(&c->job_streams);
     dc_connection_watches_stop(c->agents);
     dc_agents_free(c->agents);
     dc_token_exchanges_done(&c->credentials);

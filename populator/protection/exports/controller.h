@@ -15,6 +15,7 @@
 #include "runtime/frame/controller.h"
 #include "shared/agent_client/agent_calls.h"
 #include "shared/agent_client/agent_settings.h"
+#include "shared/agent_client/job_streams.h"
 #include "shared/source_spec/token_exchange.h"
 
 /* Takes a struct dc_agent_settings as its settings. */
@@ -27,6 +28,7 @@ struct dc_ex_context {
     struct dc_work *work;
     const struct dc_agent_settings *settings;
     struct dc_agents *agents;
+    struct dc_job_streams job_streams;
     struct dc_token_exchanges credentials;
     unsigned n_delta_queries; /* The running queries for changed blocks. */
     unsigned n_delta_reports; /* The same for delta_reports.c, which has its own limit. */

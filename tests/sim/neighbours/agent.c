@@ -151,23 +151,42 @@ static Decant__V1alpha1__FillStatus *make_status(const struct fill *f)
     return (Decant__V1alpha1__FillStatus *)copy;
 }
 
-static void send_update(struct dc_rpc_async *call, const struct fill *f)
+/* Without a status, reports that the initial list is complete. */
+static void send_status(struct dc_rpc_async *call, Decant__V1alpha1__FillStatus *status)
 {
     Decant__V1alpha1__FillsUpdate update = DECANT__V1ALPHA1__FILLS_UPDATE__INIT;
-    Decant__V1alpha1__FillStatus *status = f ? make_status(f) : NULL;
 
     update.fills = &status;
-    update.n_fills = f != NULL;
-    update.complete = !f;
+    update.n_fills = status != NULL;
+    update.complete = !status;
     call->events.message(call->events.arg, copy_message(&update.base));
+}
+
+static void send_update(struct dc_rpc_async *call, const struct fill *f)
+{
+    Decant__V1alpha1__FillStatus *status = f ? make_status(f) : NULL;
+
+    send_status(call, status);
     protobuf_c_message_free_unpacked((ProtobufCMessage *)status, NULL);
+}
+
+static bool is_watching(const struct dc_rpc_async *call, const char *pod)
+{
+    return call->watches && !call->ended && is_same(call->pod, pod);
+}
+
+void sim_announce_job(const char *pod, Decant__V1alpha1__FillStatus *status)
+{
+    for (struct dc_rpc_async *call = world.calls; call; call = call->next)
+        if (is_watching(call, pod))
+            send_status(call, status);
 }
 
 static void announce_fill(struct fill *f)
 {
     f->change = ++world.changes;
     for (struct dc_rpc_async *call = world.calls; call; call = call->next)
-        if (call->watches && !call->ended && is_same(call->pod, f->pod))
+        if (is_watching(call, f->pod))
             send_update(call, f);
 }
 

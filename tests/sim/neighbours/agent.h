@@ -82,6 +82,8 @@ void sim_serve_calls(bool (*serve)(struct sim_call *call));
 /* `watch` sees each call before it is served. */
 void sim_watch_calls(void (*watch)(const struct sim_call *call));
 void sim_answer(struct sim_call *call, const ProtobufCMessage *reply); /* Copies the reply. */
+/* Sends the status on the WatchFills streams of the pod with this UID. */
+void sim_announce_job(const char *pod, Decant__V1alpha1__FillStatus *status);
 /*
  * Sends the question, unless it is NULL, on an open WatchConnections stream. Returns false if
  * there is none. The scenario has to serve AnswerConnection.

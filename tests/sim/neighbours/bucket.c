@@ -90,6 +90,20 @@ const char *sim_served(const char *id)
     return NULL;
 }
 
+static void announce_job(const struct job *j)
+{
+    Decant__V1alpha1__FillStatus s = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+
+    s.fill_id = cast_away_const(j->id);
+    s.generation = j->generation;
+    s.phase = j->phase == PHASE(SUCCEEDED) ? DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED
+              : j->phase == PHASE(FAILED)  ? DECANT__V1ALPHA1__FILL_PHASE__FAILED
+                                           : DECANT__V1ALPHA1__FILL_PHASE__WRITING;
+    s.awaits_confirmation = j->awaits_confirmation && is_attached(j);
+    if (!sim_bucket_is.is_silent)
+        sim_announce_job(j->pod, &s);
+}
+
 static void fail_job(struct job *j, enum dc_err_kind kind, const char *why)
 {
     if (!is_attached(j))
@@ -97,6 +111,8 @@ static void fail_job(struct job *j, enum dc_err_kind kind, const char *why)
     sim_cancel(j->timer);
     j->phase = PHASE(FAILED);
     (void)dc_fail(&j->err, kind, 0, "%s", why);
+    if (kind != DC_RESTARTED)
+        announce_job(j);
 }
 
 void sim_restart_exports(const char *node)
@@ -177,6 +193,7 @@ static void finish_push(void *arg)
 
     if (is_denied(sim_bucket_is.denies, &j->err) || lacks_locks(j->until_s, &j->err)) {
         j->phase = PHASE(FAILED);
+        announce_job(j);
         return;
     }
     if (!is_same(sim_content_at(j->handle), j->content))
@@ -184,6 +201,7 @@ static void finish_push(void *arg)
     j->awaits_confirmation = j->needs_confirmation;
     if (!j->awaits_confirmation)
         publish_push(j);
+    announce_job(j);
 }
 
 void sim_advance_pushes(uint64_t bytes)
@@ -229,6 +247,7 @@ static void finish_attaching(void *arg)
     struct job *j = arg;
 
     j->phase = j->token ? PHASE(SERVING) : PHASE(PUSHING);
+    announce_job(j);
     if (j->token)
         return;
     const char *unreadable = sim_bucket_is.unreadable;

@@ -20,6 +20,7 @@ struct sim_bucket {
     uint64_t fill_ms;    /* The time to import a volume. Defaults to 3 s. */
     bool released;       /* The agents are of version 0.1, and lack most methods. */
     bool never_waits; /* The agents ignore PushExport.needs_confirmation, like version 0.6.0. */
+    bool is_silent;   /* The agents do not report exports on WatchFills. */
     const char *unreachable; /* A method whose calls do not arrive, or NULL. */
     const char *unknown;     /* A method that the agents lack, or NULL. */
     unsigned abandoned;      /* Counts the pushes that were cancelled for good. */

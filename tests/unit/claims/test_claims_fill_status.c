@@ -100,6 +100,7 @@ TEST(responses_and_stream_updates_can_arrive_in_any_order)
         print_message("%s\n", rows[i].name);
         assert_int_equal(dc_loop_new(&runtime.loop, &err), 0);
         runtime.caches = dc_caches_new(NULL);
+        dc_fill_streams_init(&c);
         dc_fill_begin(&e, FILL, 1);
         for (size_t k = 0; k < STEPS; k++) {
             if (rows[i].steps[k] == WATCH)

@@ -456,6 +456,50 @@ TEST(a_push_reports_its_result)
 }
 
 /* The first attempt is replaced while it waits. A premature confirmation does not count. */
+static void note_awaited_confirmation(void *is_awaited, ProtobufCMessage *msg)
+{
+    const Decant__V1alpha1__FillsUpdate *u = (const Decant__V1alpha1__FillsUpdate *)msg;
+
+    for (size_t i = 0; i < u->n_fills; i++)
+        if (u->fills[i]->awaits_confirmation)
+            atomic_store((atomic_bool *)is_awaited, true);
+    protobuf_c_message_free_unpacked(msg, NULL);
+}
+
+static void ignore_end(void *arg, const struct dc_err *err)
+{
+    (void)arg, (void)err;
+}
+
+TEST(a_watch_reports_that_a_push_awaits_confirmation)
+{
+    static atomic_bool is_awaited;
+    const struct dc_rpc_events events = {
+        .message = note_awaited_confirmation, .done = ignore_end, .arg = &is_awaited};
+    Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
+    struct t_server *store = start_store();
+    struct dc_rpc_async *call;
+    struct agent_fixture f;
+    struct dc_err err = {0};
+    struct request r;
+
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    r.push.needs_confirmation = true;
+    agent_start(&f);
+    assert_int_equal(dc_rpc_async_start(f.client, &decant__v1alpha1__fills__descriptor,
+                                        "WatchFills", &all.base, 0, &events, &call, &err),
+                     0);
+    await_end_of_reading(&f, &r);
+    for (unsigned i = 0; i < 10000 && !is_awaited; i++)
+        (void)poll(NULL, 0, 2);
+    assert_true(is_awaited);
+    agent_teardown(&f);
+    dc_rpc_async_free(call);
+    t_server_stop(store);
+}
+
 TEST(a_push_is_published_only_after_its_confirmation)
 {
     struct t_server *store = start_store();

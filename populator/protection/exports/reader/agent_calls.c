@@ -35,6 +35,23 @@ static struct dc_agents *get_agents(const struct dc_view *v)
 
 /* --- Starting --- */
 
+/* A download that is being served has no end to wait for. */
+static void watch_job(const struct dc_view *v, const struct dc_ex_volume *volume,
+                      const Decant__V1alpha1__StartExportRequest *request)
+{
+    struct dc_ex_context *c = v->context;
+    struct dc_ex_job_watch *w = &volume->memory->watch;
+    const struct dc_agent_endpoint to = dc_agents_get_endpoint(c->agents, &volume->agent);
+
+    (void)snprintf(w->id, sizeof w->id, "%s", request->export_id);
+    w->generation = request->generation;
+    w->is_download =
+        request->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
+    w->is_poll_due = false;
+    if (!w->is_download || volume->observed.served != DC_EX_READABLE)
+        dc_job_stream_join(&c->job_streams, &w->subscription, &to);
+}
+
 void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                  Decant__V1alpha1__StartExportRequest *request, struct dc_outcome *out)
 {
@@ -68,6 +85,7 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         volume->memory->silent_s = 0;
     out->step = DC_EX_STEP_START;
     (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
+    watch_job(x->view, volume, request);
     dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
                   START_MS);
     dc_volume_message_done(&message);
@@ -174,6 +192,13 @@ static void record_end_of_reading(const struct dc_view *v,
     }
 }
 
+static bool is_in_progress(const Decant__V1alpha1__ExportStatus *status)
+{
+    return status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING &&
+           status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
+           status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED;
+}
+
 bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories *memories,
                                  bool serves, Decant__V1alpha1__ExportStatus *ret,
                                  struct dc_outcome *out)
@@ -182,6 +207,8 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
     const struct dc_agent_answer *answer = dc_agent_answer(v);
     const ProtobufCMessage *reply = answer ? answer->reply : NULL;
 
+    if (!reply || !is_in_progress((const void *)reply))
+        dc_job_stream_leave(&m->watch.subscription);
     if (!reply) {
         record_end_of_reading(v, NULL, memories->generation, m);
         if (answer && (answer->err.kind == DC_UNSUPPORTED ||
@@ -262,6 +289,7 @@ bool dc_ex_handle_stop_response(struct dc_view *v, const json_t *export,
     struct dc_agent_pod agent;
     char id[DC_EX_ID_SIZE];
 
+    dc_job_stream_leave(&m->watch.subscription);
     if (answer)
         out->failure = answer->err;
     if (answer && !answer->reply && !memories->by_worker)

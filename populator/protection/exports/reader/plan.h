@@ -99,7 +99,8 @@ struct dc_ex_observed {
     struct dc_ex_reader reader;
     struct dc_obs_read_lock read_lock;
     enum dc_ex_served served;
-    int64_t asked_s; /* When the agent last reported its state. */
+    /* When the agent last reported its state, or 0 if it has announced a change since. */
+    int64_t asked_s;
     /* The export must restart, because the volume was written or the token changed. */
     bool outdated;
 

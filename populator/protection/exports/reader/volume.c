@@ -185,7 +185,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
                                                .unsupported = volume->unsupported,
                                                .user = "",
                                                .choice = "",
-                                               .asked_s = m->asked_s,
+                                               .asked_s = m->watch.is_poll_due ? 0 : m->asked_s,
                                                .failure = m->failure.reason,
                                                .failure_text = m->failure.text,
                                                .retry_s = m->failure.retry_s};
@@ -204,8 +204,10 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
 
 void dc_ex_memories_done(struct dc_ex_memories *memories)
 {
-    for (unsigned i = 0; i < memories->n; i++)
+    for (unsigned i = 0; i < memories->n; i++) {
+        dc_job_stream_leave(&memories->all[i].watch.subscription);
         dc_copy_certificate_free(memories->all[i].reader.certificate);
+    }
     free(memories->all);
 }
 

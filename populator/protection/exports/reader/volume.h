@@ -10,6 +10,7 @@
 #include "base/crypto/digest.h"
 #include "base/volume/volume_content.h"
 #include "exports/bucket_layout.h"
+#include "exports/reader/job_watch.h"
 #include "exports/reader/plan.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/agent_client/agent_bundles.h"
@@ -63,6 +64,7 @@ struct dc_ex_trouble {
 struct dc_ex_memory {
     enum dc_ex_served served; /* The agent's state for `generation`. */
     int64_t generation, asked_s;
+    struct dc_ex_job_watch watch;
     bool outdated;
     enum dc_ex_route route; /* The route of the last attempt. */
     struct dc_ex_reader_memory reader;

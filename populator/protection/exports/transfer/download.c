@@ -396,4 +396,5 @@ const struct dc_reconciler dc_ex_serve_reconciler = {
     .state_size = sizeof(struct download_state),
     .clear = clear_state,
     .reconcile = reconcile_download,
+    .act = dc_ex_open_job_watches,
 };

@@ -729,9 +729,9 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
         apply_action(&x, volume, s, out);
 }
 
-static void start_queries(void *context, const json_t *export, void *state)
+static void start_background_calls(void *context, const json_t *export, void *state)
 {
-    (void)export;
+    dc_ex_open_job_watches(context, export, state);
     dc_ex_start_delta_queries(context, dc_work_key(state),
                               &((struct push_state *)state)->captures);
 }
@@ -761,5 +761,5 @@ const struct dc_reconciler dc_ex_push_reconciler = {
     .state_size = sizeof(struct push_state),
     .clear = clear_state,
     .reconcile = reconcile_push,
-    .act = start_queries,
+    .act = start_background_calls,
 };

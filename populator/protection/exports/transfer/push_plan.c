@@ -12,7 +12,7 @@
 #include "exports/transfer/bucket_calls.h"
 #include "schedules/push_waits.h"
 
-/* The polling interval while an agent uploads a volume. */
+/* The interval at which the progress of an upload is polled. For its end, see job_watch.h. */
 #define POLL_S 3
 /* The same while the agent publishes a confirmed upload. */
 #define PUBLISH_S 1
