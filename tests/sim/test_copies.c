@@ -431,6 +431,8 @@ static void restore_between_snapshots(void)
     prepare(LOCAL_PATH);
     expect_end(create_snapshot("monday", SET), "Ready");
     write_both("second");
+    /* Four operations within 10 seconds would read the StatefulSet as often as a hot loop. */
+    sim_run_for(SIM_MINUTE);
     const json_t *before = create_snapshot("before", SET);
 
     sim_await(dc_json_bool(sim_latest(before), "status.stopped"));

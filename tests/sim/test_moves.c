@@ -285,6 +285,10 @@ static void move_with_one_stop(void)
 {
     prepare(0);
     start(world.route->spec);
+    /* Nothing waits for a timer until the copy is reported to be prepared. */
+    const uint64_t begun_ms = sim_now();
+    sim_await(sim_count(DC_KUBE_POPULATION, NS) > 0 || has_ended());
+    sim_require_if_calm(sim_now() - begun_ms < SIM_SECOND / 2);
     await_end("Complete", "moved");
     assert_true(dc_json_text_is(get_claim(), "spec.storageClassName", "late"));
     assert_int_equal(dc_json_quantity(get_volume(), "spec.capacity.storage"), 2 * DC_GIB);

@@ -52,6 +52,7 @@ struct dc_population {
     bool ending;         /* Drop this entry after the last write. */
     bool gone;           /* Drop this entry without writing. */
     bool is_terminating; /* The PVC is terminating. */
+    bool is_prepared;    /* The copy waits only for its source. */
     bool routine;        /* The result of dc_backlog_is_routine(). */
     bool has_turn;       /* The rate limit allows the next write. See apply_rate_limit(). */
     /* The entry is queued until fewer than CONCURRENT_WRITES_MAX writes are in flight. */
@@ -518,7 +519,10 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
         memcpy(p->since, view->now, sizeof p->since);
     bool ends = !was_last || report->phase != p->phase;
     p->phase = report->phase;
-    if (ends && is_final_status(p))
+    /* A move or a snapshot with a stop goes on only once its copy is reported as prepared. */
+    const bool was_prepared = p->is_prepared;
+    p->is_prepared = report->preparation == DC_AWAITS_SOURCE && !p->is_terminating;
+    if ((ends && is_final_status(p)) || (p->is_prepared && !was_prepared))
         p->due_ms = 0;
 
     memcpy(p->fill_id, e->fill_id, sizeof p->fill_id);
