@@ -20,8 +20,10 @@
 #include "copy/report.h"
 #include "runtime/progress_state.h"
 
-#define FIRST_POLL_MS   250u
+#define FIRST_POLL_MS   100u
 #define LONGEST_POLL_MS 1000u
+/* Each pause is this fraction longer than the last, so that polling adds little to a wait. */
+#define POLL_GROWTH_DIVISOR 16u
 /* How long the API server may be unreachable during a wait that has no deadline. */
 #define OUTAGE_NS (120 * DC_NS_PER_S)
 /* Minimum interval between routine lines when standard error is not a terminal. */
@@ -179,7 +181,8 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
 
     if (s->state_printed_ns == 0)
         s->state_printed_ns = answered_ns;
-    for (unsigned ms = FIRST_POLL_MS;; ms = DC_MIN(ms + ms / 4, LONGEST_POLL_MS)) {
+    for (unsigned ms = FIRST_POLL_MS;;
+         ms = DC_MIN(ms + ms / POLL_GROWTH_DIVISOR, LONGEST_POLL_MS)) {
         dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
         const enum cli_progress progress = check(arg, &state, err);
         const uint64_t now_ns = dc_clock_ns();
