@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "base/volume/extents.h"
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
@@ -22,6 +23,8 @@
 
 /* Interval for checking whether the disk was modified or another digest is needed. */
 #define POLL_MS 1000u
+/* How long after a read of extents the raw digest stays paused. */
+#define DEFER_RAW_NS (10 * DC_NS_PER_S)
 
 /* Each format has a digest at its own index. One more covers the raw disk's extents. */
 enum { EXTENTS_DIGEST = DC_EXPORT_FORMATS, DIGESTS };
@@ -38,7 +41,9 @@ struct dc_served_export {
     /* The following fields are protected by the monitor in struct dc_served_exports. */
     char digest[DIGESTS][DC_DIGEST_TEXT]; /* Empty until computed. */
     bool wanted[DIGESTS];                 /* The digests that should be computed. */
-    unsigned readers;                     /* Number of calls using this export. */
+    bool raw_digest_requested; /* By a client, and not only for the export's status. */
+    uint64_t defer_raw_until_ns;
+    unsigned readers; /* Number of calls using this export. */
     struct dc_served_export *next;
 };
 
@@ -155,13 +160,36 @@ static int compute_digest(struct dc_served_export *e, unsigned which, struct dc_
     return 0;
 }
 
-/* The cancel hook of the raw digest, which pauses while another format is prepared. */
+/* Returns true while only clients that do not need the raw digest are downloading. */
+static bool should_defer_raw_digest(const struct dc_served_export *e)
+{
+    struct dc_served_exports *all = &e->agent->served_exports;
+
+    dc_monitor_lock(&all->monitor);
+    const bool defers = !e->raw_digest_requested && dc_clock_ns() < e->defer_raw_until_ns;
+    dc_monitor_unlock(&all->monitor);
+    return defers;
+}
+
+/*
+ * The cancel hook of the raw digest, which pauses while another format is prepared, or while it
+ * is deferred.
+ */
 static bool yield_to_other_formats(void *arg, struct dc_err *err)
 {
     struct dc_served_export *e = arg;
-    const unsigned which = find_missing_digest(&e->agent->served_exports, e);
 
-    return (which != DC_EXPORT_RAW && compute_digest(e, which, err) != 0) || is_stopped(e, err);
+    for (;;) {
+        const unsigned which = find_missing_digest(&e->agent->served_exports, e);
+
+        if ((which != DC_EXPORT_RAW && compute_digest(e, which, err) != 0) ||
+            is_stopped(e, err))
+            return true;
+        if (!should_defer_raw_digest(e))
+            return false;
+        if (which == DC_EXPORT_RAW)
+            (void)dc_job_sleep(e->agent->table, e->job, POLL_MS);
+    }
 }
 
 static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
@@ -290,9 +318,13 @@ struct export_read {
 static char *request_digest(const struct export_read *a, unsigned which)
 {
     dc_monitor_lock(&a->all->monitor);
-    const bool is_new = !a->e->wanted[which];
+    const bool is_new =
+        which == DC_EXPORT_RAW ? !a->e->raw_digest_requested : !a->e->wanted[which];
     char *digest = strdup(a->e->digest[which]);
     a->e->wanted[which] = true;
+    a->e->raw_digest_requested |= which == DC_EXPORT_RAW;
+    if (which == EXTENTS_DIGEST)
+        a->e->defer_raw_until_ns = dc_clock_ns() + DEFER_RAW_NS;
     dc_monitor_unlock(&a->all->monitor);
     if (is_new)
         dc_table_notify_watchers(a->e->agent->table, a->e->job); /* Wakes the job's thread. */
