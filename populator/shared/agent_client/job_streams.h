@@ -19,7 +19,9 @@ struct Decant__V1alpha1__FillsUpdate;
 struct dc_job_subscription {
     struct dc_job_stream *stream; /* NULL unless it is subscribed. */
     LIST_ENTRY(dc_job_subscription) link;
-    /* Set when the stream's call begins. The owner clears it when the agent mentions the job. */
+    /*
+     * Set when the stream's call begins. The owner clears it when the agent mentions the job.
+     */
     bool is_unreported;
 };
 

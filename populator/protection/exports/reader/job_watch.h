@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/reader/job_watch.h - wakes an export as soon as its agent has something to act on: the
- * job has ended, waits for confirmation, or has begun to serve a download.
+ * exports/reader/job_watch.h - wakes an export as soon as its agent has something to act on:
+ * the job has ended, waits for confirmation, or has begun to serve a download.
  *
  * An update only brings the next StartExport forward, whose response is what counts. So if the
  * stream breaks, or an older agent does not report an event, polling finds it. Progress is left
