@@ -12,7 +12,7 @@
 #include "archive/spool.h"
 #include "archive/tree_walk.h"
 
-#define MEMBER_NAME_MASK ((UINT64_C(1) << 45) - 1)
+#define MEMBER_NAME_MASK ((UINT64_C(1) << 44) - 1)
 
 struct member {
     uint64_t at; /* Offset in the archive. */
@@ -22,10 +22,10 @@ struct member {
      * archive omits some of the member's attributes, which each backup has to report.
      */
     uint64_t fingerprint;
-    uint64_t name : 45; /* Offset of the base name in `names`. */
+    uint64_t name : 44; /* Offset of the base name in `names`. */
     uint64_t head : 16; /* Header size in 512-byte blocks. */
     uint64_t is_regular : 1;
-    uint64_t is_plain : 1; /* This version has no attributes. */
+    uint64_t attributes : 2; /* The enum file_attributes of this version. */
     /* It was not opened. Its sizes and fingerprint come from a hint, and its map is unknown. */
     uint64_t is_hinted : 1;
     /* Index of the parent directory, which comes earlier. The root is its own parent. */

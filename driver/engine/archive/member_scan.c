@@ -93,7 +93,7 @@ static int measure_member(struct scan *s, const struct tar_entry_spec *file, str
         return -1;
     m.head = (uint16_t)(e.head.len / TAR_ENTRY_BLOCK);
     m.version = member_hash_version(&e.stat);
-    m.is_plain = e.is_plain;
+    m.attributes = e.attributes & 3;
     if (has_reliable_ctime(s, &e.stat) && omitted == s->left->of[DC_LEFT_ATTRIBUTE].count)
         m.fingerprint = member_hash_fingerprint(&e.stat, &e.head);
     return member_list_add(s->list, m, &e.map, e.size, err);

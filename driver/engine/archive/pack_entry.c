@@ -116,16 +116,17 @@ static int add_acl(struct archive_entry *e, const char *name, const char *value,
     return 0;
 }
 
-static ssize_t get_attribute(struct archive_entry *e, int dir, const char *file,
+static ssize_t get_attribute(struct archive_entry *e, const struct attribute_source *from,
                              const char *name, char ret[XATTR_SIZE_MAX])
 {
-    return dc_broker() ? dc_broker()->get_attribute(archive_entry_pathname(e), name, ret)
-                       : attribute_read(dir, file, name, ret);
+    return from->asks_parent ? dc_broker()->get_attribute(archive_entry_pathname(e), name, ret)
+                             : attribute_read(from->dir, from->name, name, ret);
 }
 
 /* Adds one attribute to the entry. *room is the remaining part of ATTRIBUTE_BYTES. */
-static int add_attribute(struct archive_entry *e, int dir, const char *file, const char *name,
-                         size_t *room, struct dc_left_out *left, struct dc_err *err)
+static int add_attribute(struct archive_entry *e, const struct attribute_source *from,
+                         const char *name, size_t *room, struct dc_left_out *left,
+                         struct dc_err *err)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
     const mode_t type = archive_entry_filetype(e);
@@ -138,7 +139,7 @@ static int add_attribute(struct archive_entry *e, int dir, const char *file, con
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
         return 0;
     }
-    ssize_t len = get_attribute(e, dir, file, name, value);
+    ssize_t len = get_attribute(e, from, name, value);
     if (len < 0)
         return errno == ENODATA ? 0
                                 : dc_fail(err, tree_source_error_kind(errno), errno,
@@ -176,20 +177,20 @@ static void record_omitted_flags(struct archive_entry *e, int dir, const char *n
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, "append-only", archive_entry_pathname(e));
 }
 
-int pack_attributes(struct archive_entry *e, int dir, const char *name,
+int pack_attributes(struct archive_entry *e, const struct attribute_source *from,
                     struct dc_left_out *left, struct dc_err *err)
 {
     char names[XATTR_SIZE_MAX];
     size_t room = ATTRIBUTE_BYTES;
 
-    record_omitted_flags(e, dir, name, left);
-    ssize_t len = get_attribute(e, dir, name, "", names);
+    record_omitted_flags(e, from->dir, from->name, left);
+    ssize_t len = get_attribute(e, from, "", names);
     if (len < 0)
         return errno == EOPNOTSUPP
                    ? 0
                    : dc_fail(err, tree_source_error_kind(errno), errno, "list its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (add_attribute(e, dir, name, names + at, &room, left, err) != 0)
+        if (add_attribute(e, from, names + at, &room, left, err) != 0)
             return -1;
     return 0;
 }

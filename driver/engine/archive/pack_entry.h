@@ -21,10 +21,17 @@ int pack_read_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_e
 /* Copies the owner, mode, mtime, size and device number into the entry. */
 void pack_stat(struct archive_entry *e, const struct stat *st);
 
+struct attribute_source {
+    /* As for attribute_read(). */
+    int dir;
+    const char *name;
+    /* Read through the sandbox's parent, which finds the file by the entry's path. */
+    bool asks_parent;
+};
+
 /*
  * Adds the extended attributes and ACLs. Call this after pack_stat(). Those that cannot be
- * preserved are recorded in `left`, which may be NULL. `dir` and `name` are as for
- * attribute_read().
+ * preserved are recorded in `left`, which may be NULL.
  */
-int pack_attributes(struct archive_entry *e, int dir, const char *name,
+int pack_attributes(struct archive_entry *e, const struct attribute_source *from,
                     struct dc_left_out *left, struct dc_err *err);

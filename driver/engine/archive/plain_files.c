@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/xattr.h>
 
 /* Inline xxHash to avoid a run-time dependency. */
 #define XXH_INLINE_ALL
@@ -15,6 +14,9 @@
 #include "archive/xattrs.h"
 #include "base/num.h"
 
+/* Flipped in the key of a file with FILE_ATTRIBUTES_VISIBLE. */
+#define VISIBLE_BIT (UINT64_C(1) << 62)
+
 /* Never returns 0. */
 static uint64_t make_key(const char *path, uint64_t inode, int64_t ctime_s, int64_t ctime_ns)
 {
@@ -23,16 +25,21 @@ static uint64_t make_key(const char *path, uint64_t inode, int64_t ctime_s, int6
     return XXH64(path, strlen(path), XXH64(version, sizeof version, 0)) | UINT64_C(1) << 63;
 }
 
-static bool lacks_attributes(int dir, const char *file)
+static enum file_attributes classify_attributes(int dir, const char *file)
 {
-    char path[ATTRIBUTE_PATH];
-    char names[256]; /* A longer list has more than the implied attributes. */
-    const ssize_t len = llistxattr(attribute_path(dir, file, path), names, sizeof names);
+    enum file_attributes found = FILE_ATTRIBUTES_NONE;
+    char names[DC_KIB];
+    const ssize_t len = attribute_list(dir, file, names, sizeof names);
 
-    for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (attribute_kind_of(names + at) != ATTRIBUTE_IMPLIED)
-            return false;
-    return len >= 0 || errno == EOPNOTSUPP;
+    for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1) {
+        const enum attribute_kind kind = attribute_kind_of(names + at);
+
+        if (kind == ATTRIBUTE_USER || kind == ATTRIBUTE_ACL)
+            found = FILE_ATTRIBUTES_VISIBLE;
+        else if (kind != ATTRIBUTE_IMPLIED)
+            return FILE_ATTRIBUTES_UNKNOWN;
+    }
+    return len >= 0 || errno == EOPNOTSUPP ? found : FILE_ATTRIBUTES_UNKNOWN;
 }
 
 /* The ctime is read first, so that any attribute that is added later changes it. */
@@ -50,10 +57,13 @@ static uint64_t find_key(struct tree *t, const char *path, int64_t now_s)
             0)
         return 0;
     if (x.stx_ctime.tv_sec >= now_s - PLAIN_FILE_MIN_AGE_S ||
-        (x.stx_attributes & (STATX_ATTR_IMMUTABLE | STATX_ATTR_APPEND)) ||
-        !lacks_attributes(dir, name))
+        (x.stx_attributes & (STATX_ATTR_IMMUTABLE | STATX_ATTR_APPEND)))
         return 0;
-    return make_key(path, x.stx_ino, x.stx_ctime.tv_sec, x.stx_ctime.tv_nsec);
+    const enum file_attributes found = classify_attributes(dir, name);
+    if (found == FILE_ATTRIBUTES_UNKNOWN)
+        return 0;
+    return make_key(path, x.stx_ino, x.stx_ctime.tv_sec, x.stx_ctime.tv_nsec) ^
+           (found == FILE_ATTRIBUTES_VISIBLE ? VISIBLE_BIT : 0);
 }
 
 void plain_files_find(struct tree *t, int64_t now_s, struct dc_file_batch *batch)
@@ -75,9 +85,13 @@ void plain_files_add(struct plain_files *p, const struct dc_file_batch *batch)
             p->keys[batch->keys[i] % DC_LEN(p->keys)] = batch->keys[i];
 }
 
-bool plain_files_contain(const struct plain_files *p, const char *path, const struct stat *st)
+enum file_attributes plain_files_look_up(const struct plain_files *p, const char *path,
+                                         const struct stat *st)
 {
     const uint64_t key = make_key(path, st->st_ino, st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
+    const uint64_t known = p->keys[key % DC_LEN(p->keys)];
 
-    return p->keys[key % DC_LEN(p->keys)] == key;
+    if (known == key)
+        return FILE_ATTRIBUTES_NONE;
+    return known == (key ^ VISIBLE_BIT) ? FILE_ATTRIBUTES_VISIBLE : FILE_ATTRIBUTES_UNKNOWN;
 }

@@ -5,7 +5,8 @@
  *
  * A sandboxed reader cannot see trusted.*, so it has to ask its parent about every file. The
  * parent answers with a key for each plain file, which hashes its path, inode number and ctime.
- * If the file changes before the reader opens it, the key does not match.
+ * If the file changes before the reader opens it, the key does not match. A variant of the key
+ * tells that the file has attributes, but none that the reader could not read for itself.
  */
 #pragma once
 #include <sys/stat.h>
@@ -16,9 +17,16 @@
 /* A ctime is coarse, so a second change within this time might not alter it. */
 #define PLAIN_FILE_MIN_AGE_S 2
 
+/* What the parent has reported about a file's attributes. */
+enum file_attributes {
+    FILE_ATTRIBUTES_UNKNOWN, /* Only the parent is sure to see all of them. */
+    FILE_ATTRIBUTES_NONE,
+    FILE_ATTRIBUTES_VISIBLE, /* Only user.* and ACLs, which need no privileges. */
+};
+
 /*
- * The parent's side. Sets the key of each path in `batch`, or 0 if the file is not known to be
- * plain. The batch is untrusted: lookups stay below `t`, and follow no symlinks.
+ * The parent's side. Sets the key of each path in `batch`, or 0 if the reader has to ask about
+ * that file. The batch is untrusted: lookups stay below `t`, and follow no symlinks.
  */
 void plain_files_find(struct tree *t, int64_t now_s, struct dc_file_batch *batch);
 
@@ -29,4 +37,5 @@ struct plain_files {
 
 /* Stores the keys of a batch that has been answered. */
 void plain_files_add(struct plain_files *p, const struct dc_file_batch *batch);
-bool plain_files_contain(const struct plain_files *p, const char *path, const struct stat *st);
+enum file_attributes plain_files_look_up(const struct plain_files *p, const char *path,
+                                         const struct stat *st);

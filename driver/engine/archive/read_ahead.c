@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "archive/dir_trail.h"
-#include "archive/plain_files.h"
 #include "base/system/file_system.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
@@ -214,11 +213,14 @@ static void ask_about_next_files(struct read_ahead *r)
     plain_files_add(&r->plain, &batch);
 }
 
-bool read_ahead_is_plain(struct read_ahead *r, const char *path, const struct stat *st)
+enum file_attributes read_ahead_find_attributes(struct read_ahead *r, const char *path,
+                                                const struct stat *st)
 {
     if (!r || !dc_broker())
-        return false;
-    if (r->asked < r->added && !plain_files_contain(&r->plain, path, st))
-        ask_about_next_files(r);
-    return plain_files_contain(&r->plain, path, st);
+        return FILE_ATTRIBUTES_UNKNOWN;
+    const enum file_attributes known = plain_files_look_up(&r->plain, path, st);
+    if (known != FILE_ATTRIBUTES_UNKNOWN || r->asked == r->added)
+        return known;
+    ask_about_next_files(r);
+    return plain_files_look_up(&r->plain, path, st);
 }

@@ -12,6 +12,7 @@
 #pragma once
 #include <sys/stat.h>
 
+#include "archive/plain_files.h"
 #include "archive/safe_paths.h"
 #include "base/num.h"
 
@@ -44,8 +45,9 @@ void read_ahead_add(struct read_ahead *r, const char *path);
 void read_ahead_flush(struct read_ahead *r);
 
 /*
- * Returns true if this version of an announced file is known to be plain (see plain_files.h).
+ * Returns what is known about the attributes of this version of an announced file.
  * In a sandbox, this asks the parent about all announced files at once. Elsewhere, reading a
- * file's attributes is cheap, and the result is false.
+ * file's attributes is cheap, and they stay unknown.
  */
-bool read_ahead_is_plain(struct read_ahead *r, const char *path, const struct stat *st);
+enum file_attributes read_ahead_find_attributes(struct read_ahead *r, const char *path,
+                                                const struct stat *st);

@@ -12,7 +12,25 @@
 #include "archive/pack_entry.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
+
+static int add_attributes(const struct tar_entry_spec *spec, struct tar_entry *e,
+                          struct dc_err *err)
+{
+    const bool is_open = e->fd >= 0;
+
+    e->attributes = spec->attributes != FILE_ATTRIBUTES_UNKNOWN
+                        ? spec->attributes
+                        : read_ahead_find_attributes(spec->ahead, spec->path, &e->stat);
+    if (e->attributes == FILE_ATTRIBUTES_NONE)
+        return 0;
+    const struct attribute_source source = {
+        .dir = is_open ? e->fd : spec->dir,
+        .name = is_open ? NULL : spec->name,
+        .asks_parent = dc_broker() && !(is_open && e->attributes == FILE_ATTRIBUTES_VISIBLE)};
+    return pack_attributes(e->entry, &source, spec->link ? NULL : spec->left, err);
+}
 
 int tar_entry_open(const struct tar_entry_spec *spec, struct tar_entry *ret, struct dc_err *err)
 {
@@ -30,10 +48,7 @@ int tar_entry_open(const struct tar_entry_spec *spec, struct tar_entry *ret, str
         return -1;
     archive_entry_set_pathname(e, spec->path);
     pack_stat(e, &ret->stat);
-    ret->is_plain = spec->is_plain || read_ahead_is_plain(spec->ahead, spec->path, &ret->stat);
-    if (!ret->is_plain &&
-        pack_attributes(e, ret->fd >= 0 ? ret->fd : spec->dir, ret->fd >= 0 ? NULL : spec->name,
-                        spec->link ? NULL : spec->left, err) != 0)
+    if (add_attributes(spec, ret, err) != 0)
         return -1;
     if (spec->link) {
         archive_entry_set_hardlink(e, spec->link);

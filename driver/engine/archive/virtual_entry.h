@@ -21,7 +21,7 @@ struct tar_entry {
     struct archive_entry *entry;
     int fd; /* Open for a regular file or directory, otherwise -1. */
     struct stat stat;
-    bool is_plain; /* As long as its ctime stays the same. See plain_files.h. */
+    enum file_attributes attributes; /* Valid as long as its ctime stays the same. */
     struct sparse_map map;
     struct dc_buf head;
     uint64_t data, size; /* Size of the data alone, and with header and padding. */
@@ -36,7 +36,7 @@ struct tar_entry_spec {
     struct dc_left_out *left; /* Records omitted attributes. May be NULL. */
     /* If `path` was announced to this read-ahead, its attributes cost less. May be NULL. */
     struct read_ahead *ahead;
-    bool is_plain; /* The caller knows that the file has no attributes. */
+    enum file_attributes attributes; /* What the caller knows about them already. */
 };
 
 /*

@@ -358,8 +358,10 @@ static int open_member(struct dc_tar_cursor *c, uint32_t i, struct tar_entry *re
                                         .path = f.path,
                                         .link = f.link,
                                         .stat = &now,
-                                        .is_plain = c->member.is_plain &&
-                                                    dc_tar_cursor_is_as_listed(c, &now)};
+                                        .attributes =
+                                            dc_tar_cursor_is_as_listed(c, &now)
+                                                ? (enum file_attributes)c->member.attributes
+                                                : FILE_ATTRIBUTES_UNKNOWN};
     if (tar_entry_open(&spec, ret, err) != 0 ||
         check_version(&c->member, &ret->stat, err) != 0 || write_header(c, ret, err) != 0)
         return add_path_to_error(f.path, err);

@@ -5,12 +5,15 @@
 #include <archive.h>
 #include <endian.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
+#include <unistd.h>
 
 #include "archive/entry_path.h"
 #include "base/num.h"
@@ -207,14 +210,34 @@ const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH])
     return ret;
 }
 
+/* listxattrat(2) of Linux 6.13 has this number on all architectures that Decant supports. */
+#define CALL_LISTXATTRAT 465
+
+/* The lookup through /proc takes several times as long. A seccomp profile may deny the call. */
+ssize_t attribute_list(int dir, const char *file, char *ret, size_t size)
+{
+    static atomic_bool is_unavailable;
+    char path[ATTRIBUTE_PATH];
+
+    if (!is_unavailable) {
+        const ssize_t len =
+            syscall(CALL_LISTXATTRAT, (long)dir, file, (long)AT_SYMLINK_NOFOLLOW, ret, size);
+
+        if (len >= 0 || (errno != ENOSYS && errno != EPERM))
+            return len;
+        is_unavailable = true;
+    }
+    return llistxattr(attribute_path(dir, file, path), ret, size);
+}
+
 static ssize_t read_up_to(int dir, const char *file, const char *name, char *ret, size_t size)
 {
     char path[ATTRIBUTE_PATH];
 
     if (!file)
         return name[0] ? fgetxattr(dir, name, ret, size) : flistxattr(dir, ret, size);
-    (void)attribute_path(dir, file, path);
-    return name[0] ? lgetxattr(path, name, ret, size) : llistxattr(path, ret, size);
+    return name[0] ? lgetxattr(attribute_path(dir, file, path), name, ret, size)
+                   : attribute_list(dir, file, ret, size);
 }
 
 /* The kernel allocates a buffer of the size that it is given, so a small one is tried first. */

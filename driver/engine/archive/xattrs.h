@@ -55,6 +55,8 @@ bool attribute_is_encoded(const char *name, const char *encoded);
 #define ATTRIBUTE_PATH (32 + NAME_MAX)
 const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH]);
 
+/* Like llistxattr(2), for `file` in `dir`. */
+ssize_t attribute_list(int dir, const char *file, char *ret, size_t size);
 /*
  * Calls lgetxattr(2) on `file` in dir, or llistxattr(2) if name is "". If `file` is NULL, `dir`
  * is the open file itself, which is much faster.

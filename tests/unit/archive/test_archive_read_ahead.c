@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "archive/pack.h"
 #include "archive/plain_files.h"
 #include "archive/tree_walk.h"
+#include "archive/virtual_tar.h"
 #include "archive/xattrs.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
@@ -31,7 +33,7 @@ static char dir[FIXTURE_DIR];
 static struct tree root;
 static _Atomic unsigned advised, files_opened, directories_read;
 static _Atomic off_t advised_bytes;
-static bool is_cached;
+static bool is_cached, denies_system_calls;
 static unsigned batches, single_requests;
 
 __typeof__(openat) __real_openat, __wrap_openat;
@@ -39,6 +41,21 @@ __typeof__(posix_fadvise) __wrap_posix_fadvise;
 __typeof__(getdents64) __real_getdents64, __wrap_getdents64;
 __typeof__(preadv2) __real_preadv2, __wrap_preadv2;
 __typeof__(dc_clock_ns) __wrap_dc_clock_ns;
+__typeof__(syscall) __real_syscall, __wrap_syscall;
+
+/* Like a seccomp profile that does not know the newer calls. None has more than five arguments. */
+long __wrap_syscall(long number, ...)
+{
+    long a[5];
+    va_list arguments;
+
+    va_start(arguments, number);
+    for (size_t i = 0; i < DC_LEN(a); i++)
+        a[i] = va_arg(arguments, long);
+    va_end(arguments);
+    errno = EPERM;
+    return denies_system_calls ? -1 : __real_syscall(number, a[0], a[1], a[2], a[3], a[4]);
+}
 
 int __wrap_openat(int at, const char *name, int flags, ...)
 {
@@ -306,22 +323,68 @@ static void pack_directory(struct dc_buf *ret)
                      0);
 }
 
-TEST_WITH(sandboxed_packer_asks_about_many_files_at_once, set_up, tear_down)
-{
-    static const struct dc_broker parent = {.get_attribute = answer_request,
-                                            .find_plain_files = answer_batch};
-    dc_autobuf struct dc_buf direct = DC_BUF(DC_GIB), sandboxed = DC_BUF(DC_GIB);
-    dc_autoclose int fd = create_file("0500", 1);
+static const struct dc_broker parent = {.get_attribute = answer_request,
+                                        .find_plain_files = answer_batch};
 
-    assert_int_equal(fsetxattr(fd, "user.a", "b", 1, 0), 0);
-    create_many_files();
+static void assert_sandboxed_packer_agrees(void)
+{
+    dc_autobuf struct dc_buf direct = DC_BUF(DC_GIB), sandboxed = DC_BUF(DC_GIB);
+
     pack_directory(&direct);
     dc_broker_set(&parent);
     pack_directory(&sandboxed);
     assert_int_equal(direct.len, sandboxed.len);
     assert_memory_equal(direct.data, sandboxed.data, direct.len);
+}
+
+TEST_WITH(sandboxed_packer_asks_about_many_files_at_once, set_up, tear_down)
+{
+    dc_autoclose int fd = create_file("0500", 1);
+
+    assert_int_equal(fsetxattr(fd, "user.a", "b", 1, 0), 0);
+    create_many_files();
+    assert_sandboxed_packer_agrees();
     assert_in_range(batches, 1, FILES / (READ_AHEAD_FILES / 2) + 1);
-    assert_in_range(single_requests, 3, FILES / 20); /* A few keys displace each other. */
+    assert_in_range(single_requests, 1, FILES / 20); /* A few keys displace each other. */
+}
+
+TEST_WITH(sandboxed_reader_reads_visible_attributes_itself, set_up, tear_down)
+{
+    dc_autofree char *bytes = malloc(4 * DC_MIB);
+    struct dc_tar_file *tar = NULL;
+    struct dc_err err = {0};
+    char name[16];
+
+    for (unsigned i = 0; i < FILES; i++) {
+        (void)snprintf(name, sizeof name, "%04u", i);
+        dc_autoclose int fd = create_file(name, 1);
+        assert_int_equal(fsetxattr(fd, "user.a", name, strlen(name), 0), 0);
+    }
+    assert_sandboxed_packer_agrees();
+    assert_in_range(single_requests, 1, FILES / 10);
+    single_requests = 0;
+    assert_int_equal(dc_tar_file_open(dir, NULL, NULL, &tar, &err), 0);
+    assert_int_equal(dc_tar_file_read(tar, 0, bytes, 4 * DC_MIB, &err), 0);
+    dc_tar_file_close(tar);
+    assert_non_null(memmem(bytes, 4 * DC_MIB, "user.a=0999", strlen("user.a=0999")));
+    assert_in_range(single_requests, 1, FILES / 5);
+}
+
+TEST_WITH(attributes_are_listed_without_listxattrat_too, set_up, tear_down)
+{
+    dc_autoclose int fd = create_file("file", 1);
+    char names[DC_KIB];
+
+    assert_int_equal(fsetxattr(fd, "user.a", "b", 1, 0), 0);
+    assert_int_equal(symlinkat("file", root.root, "link"), 0);
+    for (int is_denied = 0; is_denied < 2; is_denied++) {
+        denies_system_calls = is_denied;
+        ssize_t len = attribute_list(root.root, "file", names, sizeof names);
+        assert_true(len > 0 && memmem(names, (size_t)len, "user.a", sizeof "user.a"));
+        len = attribute_list(root.root, "link", names, sizeof names);
+        assert_true(len >= 0 && !memmem(names, (size_t)len, "user.a", sizeof "user.a"));
+    }
+    denies_system_calls = false;
 }
 
 static uint64_t find_key(const char *path, int64_t now_s, struct plain_files *known)
@@ -345,12 +408,15 @@ TEST_WITH(answer_holds_for_one_settled_version_of_a_file, set_up, tear_down)
     assert_int_equal(find_key("./self/file", get_later_time(), &known), 0);
     assert_int_equal(find_key("..", get_later_time(), &known), 0);
     assert_int_equal(find_key("./file", st.st_ctime + PLAIN_FILE_MIN_AGE_S, &known), 0);
-    assert_false(plain_files_contain(&known, "./file", &st));
+    assert_int_equal(plain_files_look_up(&known, "./file", &st), FILE_ATTRIBUTES_UNKNOWN);
     assert_int_not_equal(find_key("./file", get_later_time(), &known), 0);
-    assert_true(plain_files_contain(&known, "./file", &st));
-    assert_false(plain_files_contain(&known, "./other", &st));
+    assert_int_equal(plain_files_look_up(&known, "./file", &st), FILE_ATTRIBUTES_NONE);
+    assert_int_equal(plain_files_look_up(&known, "./other", &st), FILE_ATTRIBUTES_UNKNOWN);
     st.st_ctim.tv_nsec ^= 1;
-    assert_false(plain_files_contain(&known, "./file", &st));
+    assert_int_equal(plain_files_look_up(&known, "./file", &st), FILE_ATTRIBUTES_UNKNOWN);
+    assert_true(fsetxattr(fd, "user.a", "b", 1, 0) == 0 && fstat(fd, &st) == 0);
+    assert_int_not_equal(find_key("./file", get_later_time(), &known), 0);
+    assert_int_equal(plain_files_look_up(&known, "./file", &st), FILE_ATTRIBUTES_VISIBLE);
     /* Only root can set this, and it is reported as omitted. */
     if (fsetxattr(fd, "trusted.other", "b", 1, 0) == 0)
         assert_int_equal(find_key("./file", get_later_time(), &known), 0);
