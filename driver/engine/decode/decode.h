@@ -64,6 +64,11 @@ int dc_decode_resume(struct dc_stage *st, struct dc_stream_position to, struct d
  */
 int dc_read_ahead_open(struct dc_stage *up, uint64_t memory_bytes, struct dc_stage **ret,
                        struct dc_err *err);
+/*
+ * Pulls from that stage without copying. The caller provides no buffer: `ret->buf` is one of
+ * the stage's, and is valid until the next pull.
+ */
+enum dc_pull dc_read_ahead_borrow(struct dc_stage *st, struct dc_span *ret, struct dc_err *err);
 
 /* Updates a CRC-32 as used by gzip and zip. The initial value is 0. */
 uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len);

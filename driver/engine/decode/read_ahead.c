@@ -11,14 +11,16 @@ struct read_ahead {
     struct dc_stage st;
     struct input_queue queue; /* Only one thread uses it, so its lock is not needed. */
     uint64_t offset;
+    size_t taken; /* The last span's length. Its bytes stay in the queue until the next pull. */
 };
 
-static enum dc_pull read_ahead_pull(struct dc_stage *st, struct dc_span *span,
-                                    struct dc_err *err)
+/* Points `ret` to the next bytes in the queue, at most `ret->cap` of them. */
+static enum dc_pull take_span(struct read_ahead *r, struct dc_span *ret, struct dc_err *err)
 {
-    struct read_ahead *r = (struct read_ahead *)st;
+    if (r->taken > 0)
+        (void)input_queue_consume(&r->queue, r->taken);
+    r->taken = 0;
     const struct input_queue_piece *piece = input_queue_front(&r->queue);
-
     if (!piece || piece->used == 0) {
         if (input_queue_fill(&r->queue, err) == DC_PULL_FAIL)
             return DC_PULL_FAIL;
@@ -26,14 +28,32 @@ static enum dc_pull read_ahead_pull(struct dc_stage *st, struct dc_span *span,
     }
     if (!piece)
         return r->queue.ended ? DC_PULL_END : DC_PULL_WAIT;
-    const size_t len = DC_MIN(piece->len - piece->used, span->cap);
-    memcpy(span->buf, piece->data + piece->used, len);
-    (void)input_queue_consume(&r->queue, len);
-    span->kind = DC_SPAN_DATA;
-    span->off = r->offset;
-    span->len = len;
-    r->offset += len;
+    ret->buf = piece->buf + piece->used;
+    ret->kind = DC_SPAN_DATA;
+    ret->off = r->offset;
+    ret->len = r->taken = DC_MIN(piece->len - piece->used, ret->cap);
+    r->offset += r->taken;
     return DC_PULL_SPAN;
+}
+
+static enum dc_pull read_ahead_pull(struct dc_stage *st, struct dc_span *span,
+                                    struct dc_err *err)
+{
+    void *to = span->buf;
+    const enum dc_pull got = take_span((struct read_ahead *)st, span, err);
+
+    if (got == DC_PULL_SPAN)
+        span->buf = memcpy(to, span->buf, (size_t)span->len);
+    return got;
+}
+
+enum dc_pull dc_read_ahead_borrow(struct dc_stage *st, struct dc_span *ret, struct dc_err *err)
+{
+    struct read_ahead *r = (struct read_ahead *)st;
+
+    *ret = (struct dc_span){.cap = r->queue.size};
+    st->last = take_span(r, ret, err);
+    return st->last;
 }
 
 static void read_ahead_close(struct dc_stage *st)

@@ -312,3 +312,29 @@ int main(void)
 {
     return t_run_tests(setup, teardown);
 }
+
+TEST(read_ahead_lends_its_buffers_until_the_next_pull)
+{
+    static const size_t fragment[] = {7, 4096, 0};
+
+    for (size_t i = 0; i < DC_LEN(fragment); i++) {
+        const struct dc_source_memory m = {
+            .data = text, .len = LARGE, .fragment = fragment[i], .wait_every = 3, .keeps = 2};
+        struct dc_stage *top = source_open(&m, NULL);
+        struct dc_err err = {0};
+        struct dc_span span;
+        size_t at = 0;
+
+        assert_int_equal(dc_read_ahead_open(top, MEMORY, &top, &err), 0);
+        for (enum dc_pull got; (got = dc_read_ahead_borrow(top, &span, &err)) != DC_PULL_END;) {
+            assert_int_not_equal(got, DC_PULL_FAIL);
+            if (got == DC_PULL_WAIT)
+                continue;
+            assert_true(span.off == at && span.len <= LARGE - at);
+            assert_memory_equal(span.buf, text + at, span.len);
+            at += span.len;
+        }
+        assert_int_equal(at, LARGE);
+        dc_stage_close(top);
+    }
+}

@@ -175,7 +175,12 @@ static struct dc_decode_options get_decode_options(const struct backups_volume *
 /* Lets the stages so far work in their own threads. */
 static int start_read_ahead(struct backups_volume *v, struct dc_err *err)
 {
-    return v->source ? dc_read_ahead_open(v->top, UNPACK_BYTES, &v->top, err) : 0;
+    if (!v->source)
+        return 0;
+    if (dc_read_ahead_open(v->top, UNPACK_BYTES, &v->top, err) != 0)
+        return -1;
+    v->read_ahead = v->top;
+    return 0;
 }
 
 int backups_volume_unpack(struct backups_volume *v, struct dc_err *err)
@@ -203,14 +208,22 @@ static int compare_checksum(const struct backups_volume *v, struct dc_err *err)
                    v->checksum);
 }
 
+static enum dc_pull pull_span(struct backups_volume *v, struct dc_span *ret, struct dc_err *err)
+{
+    if (v->top == v->read_ahead)
+        return dc_read_ahead_borrow(v->top, ret, err);
+    if (!v->buffer)
+        v->buffer = dc_xmalloc(BUFFER_BYTES);
+    *ret = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
+    return dc_stage_pull(v->top, ret, err);
+}
+
 int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
 {
     struct backups_volume *v = arg;
     struct dc_span span = {0};
     enum dc_pull got = DC_PULL_END;
 
-    if (!v->buffer)
-        v->buffer = dc_xmalloc(BUFFER_BYTES);
     /* Keep the downloads going while there is enough data for the caller. */
     if (v->source && v->source->pulled - v->stepped_at >= STEP_BYTES) {
         v->stepped_at = v->source->pulled;
@@ -218,18 +231,17 @@ int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_
             return -1;
     }
     while (!v->ended) {
-        span = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
-        got = dc_stage_pull(v->top, &span, err);
+        got = pull_span(v, &span, err);
         if (got == DC_PULL_SPAN)
             break;
         v->ended = got == DC_PULL_END;
         if ((v->ended ? compare_checksum(v, err) : await_bytes(v, got, err)) != 0)
             return -1;
     }
-    *ret = v->buffer;
+    *ret = got == DC_PULL_SPAN ? span.buf : "";
     *ret_len = got == DC_PULL_SPAN ? (size_t)span.len : 0;
     if (got == DC_PULL_SPAN && span.kind == DC_SPAN_ZERO)
-        memset(v->buffer, 0, *ret_len);
+        memset(span.buf, 0, *ret_len);
     v->bytes += *ret_len;
     return 0;
 }
@@ -257,41 +269,6 @@ int backups_volume_verify(struct backups_store *store, const struct dc_backup *b
     return 0;
 }
 
-/* --- The table --- */
-
-/* Sets *problem if the volume has no valid table. Fails only if that may change on a retry. */
-static int load_table(struct backups_volume *v, struct dc_table_copy *copy,
-                      bool *ret_lists_files, struct dc_err *problem, struct dc_err *err)
-{
-    const struct dc_backup_table *t = NULL;
-    enum dc_pull got = DC_PULL_SPAN;
-
-    while (v->source->table && !(t = dc_source_find_table(v->source, true)))
-        if (await_bytes(v, DC_PULL_WAIT, err) != 0)
-            return -1;
-    if (!t || t->state == DC_TABLE_MISSING) {
-        (void)dc_fail(problem, DC_NOT_FOUND, 0, "it has no table of files");
-        return 0;
-    }
-    *problem = t->problem;
-    while (t->state == DC_TABLE_PRESENT && got != DC_PULL_END && got != DC_PULL_FAIL) {
-        got = dc_table_copy_load(copy, v->source, problem);
-        if (got == DC_PULL_WAIT && await_bytes(v, got, err) != 0)
-            return -1;
-    }
-    if (got == DC_PULL_END && dc_table_copy_validate(copy, problem) == 0) {
-        *ret_lists_files = t->head.sections[DC_TABLE_FILES].len > 0;
-        if (!*ret_lists_files && t->head.record.kind == DC_BACKUP_FILES)
-            (void)dc_fail(problem, DC_UNSUPPORTED, 0,
-                          "it has too many files for a table to list");
-    }
-    if (problem->kind == DC_OK || problem->kind == DC_EXHAUSTED ||
-        !dc_err_is_temporary(problem))
-        return 0;
-    *err = *problem;
-    return -1;
-}
-
 /* --- Comparing --- */
 
 struct comparison {
@@ -300,6 +277,7 @@ struct comparison {
     struct dc_table_copy table;
     struct dc_key_builder keys;
     struct dc_stretch_plan plan;
+    struct dc_err plan_error;
     bool needs_whole_archive; /* Comparing in stretches has failed, and gives no verdict. */
 };
 
@@ -315,6 +293,51 @@ static void comparison_done(struct comparison *c)
 static bool may_skip_blocks(const struct backups_volume *v)
 {
     return !v->digest;
+}
+
+/* A plan is made from all entries, so if that succeeds, the table needs no other pass. */
+static int validate_table(struct comparison *c, bool lists_files, struct dc_err *problem)
+{
+    if (c->keys.index && lists_files &&
+        dc_stretch_plan_init(&c->plan, &c->table, &c->keys, c->cache,
+                             may_skip_blocks(&c->volume), &c->plan_error) == 0)
+        return 0;
+    return dc_table_copy_validate(&c->table, problem);
+}
+
+/* Sets *problem if the volume has no valid table. Fails only if that may change on a retry. */
+static int load_table(struct comparison *c, bool *ret_lists_files, struct dc_err *problem,
+                      struct dc_err *err)
+{
+    struct backups_volume *v = &c->volume;
+    const struct dc_backup_table *t = NULL;
+    enum dc_pull got = DC_PULL_SPAN;
+
+    while (v->source->table && !(t = dc_source_find_table(v->source, true)))
+        if (await_bytes(v, DC_PULL_WAIT, err) != 0)
+            return -1;
+    if (!t || t->state == DC_TABLE_MISSING) {
+        (void)dc_fail(problem, DC_NOT_FOUND, 0, "it has no table of files");
+        return 0;
+    }
+    *problem = t->problem;
+    while (t->state == DC_TABLE_PRESENT && got != DC_PULL_END && got != DC_PULL_FAIL) {
+        got = dc_table_copy_load(&c->table, v->source, problem);
+        if (got == DC_PULL_WAIT && await_bytes(v, got, err) != 0)
+            return -1;
+    }
+    const bool lists_files = t->head.sections[DC_TABLE_FILES].len > 0;
+    if (got == DC_PULL_END && validate_table(c, lists_files, problem) == 0) {
+        *ret_lists_files = lists_files;
+        if (!lists_files && t->head.record.kind == DC_BACKUP_FILES)
+            (void)dc_fail(problem, DC_UNSUPPORTED, 0,
+                          "it has too many files for a table to list");
+    }
+    if (problem->kind == DC_OK || problem->kind == DC_EXHAUSTED ||
+        !dc_err_is_temporary(problem))
+        return 0;
+    *err = *problem;
+    return -1;
 }
 
 static int read_unknown_blocks(struct comparison *c, struct dc_err *err)
@@ -348,8 +371,8 @@ static int compare_unknown_stretches(struct comparison *c, struct dc_err *err)
     struct backups_volume *v = &c->volume;
     const struct unpack_input input = {.next = backups_volume_read, .arg = v};
 
-    if (dc_stretch_plan_init(&c->plan, &c->table, &c->keys, c->cache, may_skip_blocks(v),
-                             err) == 0) {
+    *err = c->plan_error;
+    if (err->kind == DC_OK) {
         dc_source_chain_keep_blocks(v->source, c->plan.is_wanted);
         if (dc_stretch_decoder_open(v->top, &c->plan, get_decode_options(v), &v->top, err) ==
                 0 &&
@@ -368,13 +391,12 @@ static int compare_volume(struct comparison *c, struct dc_err *problem, struct d
     const struct unpack_input input = {.next = backups_volume_read, .arg = v};
     bool lists_files = false;
 
-    if (load_table(v, &c->table, &lists_files, problem, err) != 0)
+    if ((c->cache && v->index &&
+         dc_key_builder_init(&c->keys, v->source, v->index, err) != 0) ||
+        load_table(c, &lists_files, problem, err) != 0)
         return -1;
-    if (c->cache && v->index) {
-        if (dc_key_builder_init(&c->keys, v->source, v->index, err) != 0)
-            return -1;
+    if (c->keys.index)
         return lists_files ? compare_unknown_stretches(c, err) : read_unknown_blocks(c, err);
-    }
     if (lists_files ? backups_volume_unpack(v, err) != 0 ||
                           dc_archive_check_run(&c->table, &input, err) != 0
                     : start_read_ahead(v, err) != 0)

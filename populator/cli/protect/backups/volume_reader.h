@@ -23,6 +23,7 @@ struct backups_volume {
     struct dc_parallel_ranges ranges;
 
     char checksum[DC_DIGEST_TEXT];
+    struct dc_stage *read_ahead; /* While this is `top`, its buffers replace `buffer`. */
     char *buffer;
     bool ended;
     uint64_t bytes;      /* Bytes returned to the caller so far. */
