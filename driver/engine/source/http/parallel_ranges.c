@@ -16,6 +16,12 @@ enum {
     SAMPLE_MS = 20,
     /* A distant download starts with at most one connection for this many bytes. */
     WIDE_BYTES_EACH = 4 << 20,
+    /*
+     * A wide start needs this much to download, and a stream that would take this many round
+     * trips for it. Otherwise the stream overtakes the parts, whose data is then wasted.
+     */
+    WIDE_MIN_BYTES = 48 << 20,
+    WIDE_MIN_TRIPS = 8,
     /* A part lags if it takes this many times as long as the slowest recent part. */
     LAG_FACTOR = 4,
     /*
@@ -153,6 +159,12 @@ static void end_sample(struct source_parts *p, uint64_t now_ms)
         sample->blocked_ms = sample->ms;
 }
 
+static bool may_start_wide(const struct source_parts *p)
+{
+    return connection_tuner_may_start_wide(&p->shared->tuner) &&
+           source_http_range_end(p->owner) - p->owner->got >= WIDE_MIN_BYTES;
+}
+
 /*
  * Returns true if range requests are known to be cheap. Starts the range test when it is time
  * to try more connections, which for a distant server is at once.
@@ -169,8 +181,7 @@ static bool test_ranges(struct source_parts *p)
         test->state = RANGE_TEST_DUE;
     } else if (dc_clock_ms() >= p->shared->not_before_ms &&
                (p->shared->tuner.connections > 1 ||
-                connection_tuner_wants_more(&p->shared->tuner) ||
-                connection_tuner_may_start_wide(&p->shared->tuner))) {
+                connection_tuner_wants_more(&p->shared->tuner) || may_start_wide(p))) {
         http_range_test_start(s);
     }
     return test->state == RANGE_TEST_PASSED;
@@ -199,7 +210,8 @@ static void start_wide(struct source_parts *p)
     const uint64_t mean_rate = s->taken * 1000 / (dc_clock_ms() - s->first_response_ms + 1);
     const uint64_t most = DC_MIN(rest / WIDE_BYTES_EACH, (uint64_t)a->max_connections);
 
-    if (s->range_test.state == RANGE_TEST_PASSED &&
+    if (may_start_wide(p) && s->range_test.state == RANGE_TEST_PASSED &&
+        rest >= WIDE_MIN_TRIPS * (mean_rate * s->latency_ms / 1000) &&
         connection_tuner_start_wide(&a->tuner, mean_rate, (unsigned)most))
         dc_debug("source", "%s: starting with %u connections, because a request takes %llu ms",
                  s->name, a->tuner.connections, (unsigned long long)s->latency_ms);
