@@ -62,13 +62,17 @@ struct part *long_part_new(struct source_parts *p, uint64_t from, uint64_t to)
 static uint64_t count_bytes_to_split(const struct part *part)
 {
     const struct source_parts *p = part->parts;
-    const uint64_t latency_ms = p->owner->latency_ms, new_rate = p->shared->tuner.stream_rate;
+    const uint64_t latency_ms = p->owner->latency_ms;
+    const uint64_t new_rate = DC_MIN(p->shared->tuner.stream_rate, p->part_rate);
 
     /* A paused part is held up by the consumer, and a new one has no reliable rate yet. */
     if (!part->is_long || !part->req || part->waits_for > 0 || part->answered_ms == 0 ||
         dc_clock_ms() - part->answered_ms < latency_ms || new_rate == 0)
         return 0;
     const uint64_t rate = part_get_rate(part, part->answered_ms), rest = part->to - part->got;
+    /* A split wastes the data in the part's socket, and gains little if all parts are slow. */
+    if (rate > new_rate / 3 * 2)
+        return 0;
     const uint64_t meanwhile = DC_MIN(rest, rate * SPLIT_TRIPS * latency_ms / 1000);
     const uint64_t percent = 100 * new_rate / (rate + new_rate);
     const uint64_t bytes = (rest - meanwhile) * DC_MIN(percent, UINT64_C(99)) / 100;

@@ -63,7 +63,7 @@ static void open_window(struct source_parts *p)
     p->was_refused_memory = false;
     p->owner->stream_overlap = p->overlap = (struct overlap){0};
     p->next_offset = s->got;
-    p->part_ms = p->completed = p->starved_ms = 0;
+    p->part_ms = p->part_rate = p->completed = p->starved_ms = 0;
     p->surplus_percent = 100;
     parts_wake(p);
 }

@@ -148,12 +148,13 @@ static void count_completed(const struct part *part)
     p->part_ms = DC_MAX(now_ms - part->requested_ms + 1, p->part_ms - p->part_ms / 8);
     p->sample.parts++;
     p->completed++;
+    p->part_rate = part_get_rate(part, part->answered_ms);
     if (now_ms - part->answered_ms >= RATE_MIN_MS) {
         p->sample.part_bytes += part->got - part->request_offset;
         p->sample.part_ms += now_ms - part->answered_ms;
     }
     if (!part->is_long)
-        part_size_adapt_surplus(p, part_get_rate(part, part->answered_ms));
+        part_size_adapt_surplus(p, p->part_rate);
 }
 
 static void on_done(void *arg, int status, const struct dc_err *err)

@@ -208,8 +208,22 @@ static bool deliver_part(struct source_parts *p, struct part *part)
 }
 
 /*
- * Moves buffered data to the receive buffer. Pauses the main stream once it reaches data that a
- * part has already received, and has been compared with the first part.
+ * Returns true once the stream has reached data that the part has received. A long part also
+ * takes over if it keeps up behind the stream, because both would download all of it.
+ */
+static bool can_replace_stream(const struct part *part)
+{
+    const uint64_t position = part->parts->owner->got, received = part->got - part->from;
+
+    if (position < part->from || position >= part->to)
+        return false;
+    return position < part->got ||
+           (part->is_long && received >= DC_MAX(position - part->got, PART_MIN_BYTES));
+}
+
+/*
+ * Moves buffered data to the receive buffer. The main stream is paused only after it has been
+ * compared with the first part.
  */
 static void deliver_window(struct source_parts *p)
 {
@@ -218,7 +232,7 @@ static void deliver_window(struct source_parts *p)
     if (s->state == HTTP_RECEIVING && !parts_have_overlap(p))
         return;
     for (struct part *part = TAILQ_FIRST(&p->queue); part; part = part_free(part)) {
-        if (s->state == HTTP_RECEIVING && part->from <= s->got && s->got < part->got)
+        if (s->state == HTTP_RECEIVING && can_replace_stream(part))
             source_http_pause_stream(s);
         if (s->state == HTTP_IN_PARTS && !deliver_part(p, part))
             return;

@@ -65,6 +65,7 @@ struct source_parts {
     uint64_t next_offset; /* Offset of the first byte not yet requested. */
     uint64_t part_ms;     /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
+    uint64_t part_rate; /* Rate of the part that has completed last. */
     /* See part_size_get_surplus(). In percent of what a connection receives in a round trip. */
     unsigned surplus_percent;
     struct part *draining;  /* The long part that the consumer has last pulled from, or NULL. */
