@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -15,12 +16,14 @@
 #include "base/text/buf.h"
 #include "base/text/text.h"
 #include "base/volume/extents.h"
+#include "decant/cleanup.h"
 #include "decant/log.h"
 #include "gateway/download_request.h"
 #include "gateway/export_reader.h"
 #include "gateway/metrics.h"
 
-#define HEAD_MAX 4096
+#define HEAD_MAX     4096
+#define COPIES_BYTES (256 * DC_KIB)
 /* Prefix of a Range header that starts at offset 0. */
 #define FROM_START "bytes=0-"
 #define CHUNKED    "Transfer-Encoding: chunked\r\n"
@@ -216,25 +219,50 @@ static void send_file(struct dc_gw_request *r, struct download *d, uint64_t firs
 
 /* --- Streaming a file of unknown length --- */
 
+static bool send_chunk(const struct download *d, const char *data, size_t len)
+{
+    if ((d->chunked ? mg_send_chunk(d->r->conn, data, (unsigned)len)
+                    : mg_write(d->r->conn, data, len)) <= 0)
+        return false;
+    d->r->sent += len;
+    dc_gw_metrics_sent(d->r->gw->metrics, len);
+    return true;
+}
+
+/* Sends `count` copies of a compressed piece, many of them in each chunk. */
+static bool send_copies(const struct download *d, const ProtobufCBinaryData *piece,
+                        uint64_t count)
+{
+    const size_t per_chunk = (size_t)DC_MIN(count, (uint64_t)(COPIES_BYTES / piece->len));
+    dc_autofree char *copies = per_chunk > 1 ? malloc(per_chunk * piece->len) : NULL;
+
+    for (size_t i = 0; copies && i < per_chunk; i++)
+        memcpy(copies + i * piece->len, piece->data, piece->len);
+    while (count > 0) {
+        const size_t n = copies ? (size_t)DC_MIN(count, (uint64_t)per_chunk) : 1;
+
+        if (!send_chunk(d, copies ? copies : (const char *)piece->data, n * piece->len))
+            return false;
+        count -= n;
+    }
+    return true;
+}
+
 static void send_pieces(struct dc_gw_request *r, struct download *d)
 {
     struct dc_err err = {0};
 
     dc_gw_export_stream(&d->reader);
-    for (uint64_t i = 0; i < d->reader.pieces; i++) {
+    for (uint64_t i = 0; i < d->reader.pieces;) {
         const struct dc_gw_export_piece *piece;
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
             log_interrupted_download(d, r->sent, &err);
             return; /* Omit the final chunk, so that the client detects the truncation. */
         }
-        const char *data = (const char *)piece->got->data.data;
-        size_t len = piece->got->data.len;
-        if ((d->chunked ? mg_send_chunk(r->conn, data, (unsigned)len)
-                        : mg_write(r->conn, data, len)) <= 0)
+        if (!send_copies(d, &piece->got->data, piece->skipped + 1))
             return; /* The client has disconnected. */
-        r->sent += len;
-        dc_gw_metrics_sent(r->gw->metrics, len);
+        i = piece->offset + 1;
         dc_gw_export_next(&d->reader);
     }
     if (d->chunked)

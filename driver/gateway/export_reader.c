@@ -181,7 +181,7 @@ static void on_done(void *arg, const struct dc_err *err)
     dc_monitor_unlock(&r->monitor);
 }
 
-/* Requests the piece that begins `skip` bytes after `r->next`. */
+/* Requests the piece that begins `skip` bytes or pieces after `r->next`. */
 static void request_piece(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p,
                           uint64_t skip)
 {
@@ -334,15 +334,15 @@ int dc_gw_export_read(struct dc_gw_export_reader *r, const struct dc_gw_export_p
 }
 
 /*
- * Returns how many bytes at `r->next` are zeros, according to a piece that was delivered. Never
- * includes the last byte, so that a piece follows them.
+ * Returns how many bytes or pieces at `r->next` are zeros, according to a piece that was
+ * delivered. Never includes the last one, so that a piece follows them.
  */
 static uint64_t count_skippable(const struct dc_gw_export_reader *r,
                                 const struct dc_gw_export_piece *p)
 {
     const uint64_t requested = r->next - (p->offset + p->length), zeros = p->got->zeros_after;
 
-    if (r->by_piece || r->next >= r->end || zeros <= requested)
+    if (r->next >= r->end || zeros <= requested)
         return 0;
     return DC_MIN(zeros - requested, r->end - r->next - 1);
 }

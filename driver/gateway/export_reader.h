@@ -23,7 +23,8 @@ struct dc_gw_export_piece {
     /* `asked` is set when the call starts. `over` is set, under the lock, when it completes. */
     bool asked, over;
     uint64_t offset, length; /* In bytes, or in pieces if the reader's `by_piece` is set. */
-    uint64_t skipped;        /* Zeros between the previous piece and `offset`. */
+    /* Zeros between the previous piece and `offset`, or with `by_piece`, copies of this one. */
+    uint64_t skipped;
     Decant__V1alpha1__ReadExportResponse *got;
     /* As in ReadExportResponse.extents, but never empty. Set by dc_gw_export_read(). */
     const uint64_t *extents;

@@ -405,6 +405,9 @@ static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportR
     if (dc_exported_read_piece(&a->e->exported, a->format, a->req->piece - 1, r->data.data,
                                &r->data.len, err) != 0)
         return -1;
+    const uint64_t zeros = dc_exported_count_zero_pieces(&a->e->exported, a->req->piece,
+                                                         LOOKAHEAD_BYTES / DC_PACKING_PIECE);
+    r->zeros_after = zeros - (zeros > 0);
     return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 

@@ -300,15 +300,11 @@ static size_t download_extents(struct stack *s, const char *options, uint64_t fi
     return len;
 }
 
-TEST_WITH(zeros_are_neither_sent_nor_requested_nor_hashed, begin, end)
+/* Exports the disk again, with two long holes after its data. */
+static void export_sparse_disk(struct stack *s, uint64_t size)
 {
     static const char zeros[2 * 4096];
-    const uint64_t size = DC_GIB + 1;
-    struct stack *s = ((struct exported *)*state)->s;
-    DC_AUTO(dc_extents_digest_free_at) struct dc_extents_digest *digest = NULL;
     dc_autoclose int disk = open(stack_path("volume/disk.img"), O_WRONLY | O_CLOEXEC);
-    char wanted[DC_DIGEST_TEXT];
-    struct dc_err err = {0};
 
     dc_rpc_client_free(s->client);
     stack_kill(s->node, SIGTERM);
@@ -318,7 +314,17 @@ TEST_WITH(zeros_are_neither_sent_nor_requested_nor_hashed, begin, end)
     spawn_agent(s, s->node_port);
     decant__v1alpha1__export_status__free_unpacked(start_export(s), NULL);
     await_file(s, "-I", FILES "disk.img");
+}
 
+TEST_WITH(zeros_are_neither_sent_nor_requested_nor_hashed, begin, end)
+{
+    const uint64_t size = DC_GIB + 1;
+    struct stack *s = ((struct exported *)*state)->s;
+    DC_AUTO(dc_extents_digest_free_at) struct dc_extents_digest *digest = NULL;
+    char wanted[DC_DIGEST_TEXT];
+    struct dc_err err = {0};
+
+    export_sparse_disk(s, size);
     assert_int_equal(dc_extents_digest_new(&digest, &err), 0);
     assert_in_range(download_extents(s, "--http1.0", 0, DC_MIB + 1, digest), 1, DC_MIB - 8000);
     /* Each call to the agent results in a record, and covers 512 KiB unless zeros are skipped. */
@@ -374,6 +380,34 @@ TEST_WITH(compressed_file_has_ranges_once_its_size_is_known, begin, end)
     (void)snprintf(arguments, sizeof arguments, "--no-include -C - -o %s", copy);
     assert_int_equal(stack_curl(s, arguments, FILES "disk.img.gz"), 206);
     check_unpacked("gzip", copy);
+}
+
+static off_t download_gzip(struct stack *s, const char *options, const char *copy)
+{
+    char arguments[256];
+    struct stat st;
+
+    (void)snprintf(arguments, sizeof arguments, "--no-include %s -o %s", options, copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img.gz"), 200);
+    assert_int_equal(stat(copy, &st), 0);
+    return st.st_size;
+}
+
+TEST_WITH(compressed_holes_are_not_requested_piece_by_piece, begin, end)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char arguments[256], copy[96];
+
+    export_sparse_disk(s, 256 * DC_MIB + 1);
+    copy_path(copy);
+    (void)snprintf(arguments, sizeof arguments, "--no-include -D - -o %s", copy);
+    stack_expect(s, arguments, FILES "disk.img.zst", 200, "Transfer-Encoding: chunked");
+    check_unpacked("zstd", copy);
+
+    /* Each of the 513 pieces would be a chunk, whose framing takes at least 7 bytes. */
+    const off_t with_framing = download_gzip(s, "--raw", copy);
+    await_length(s, FILES "disk.img.gz");
+    assert_in_range(with_framing - download_gzip(s, "", copy), 1, 100 * 7);
 }
 
 TEST_WITH(wrong_method_volume_or_token_is_refused, begin, end)
