@@ -7,13 +7,13 @@
 #include "shared/source_spec/credentials.h"
 
 struct dc_secrets_findings {
-    enum dc_secrets_state state;
+    enum dc_secrets_state state : 8;
+    bool of_volume;      /* The missing Secret is one that a PV's CSI driver needs. */
+    bool of_credentials; /* The ServiceAccount could not obtain credentials. */
+    unsigned tries;
     struct dc_credentials values;
     char volume[DC_UID_SIZE]; /* The UID of the PV whose Secrets are included, or "". */
     char *problem;            /* Describes what is missing. */
-    bool of_volume;           /* The missing Secret is one that a PV's CSI driver needs. */
-    bool of_credentials;      /* The ServiceAccount could not obtain credentials. */
-    unsigned tries;
     uint64_t at_ms;
 };
 
