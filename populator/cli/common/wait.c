@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "base/system/required_memory.h"
 #include "base/text/text.h"
+#include "base/time/backoff.h"
 #include "base/time/clock.h"
 #include "cli/common/controller_lease.h"
 #include "cli/common/text_output.h"
@@ -172,6 +173,13 @@ void cli_note_progress(struct cli_session *s)
 uint64_t cli_get_stall_deadline(const struct cli_session *s)
 {
     return s->progress_ns + s->settings->stall_timeout_s * DC_NS_PER_S;
+}
+
+int cli_pause_before_retry(struct cli_session *s, unsigned attempt, struct dc_err *err)
+{
+    static const struct dc_backoff backoff = {.base_ms = 50, .cap_ms = LONGEST_POLL_MS};
+
+    return cli_pause(s, dc_backoff_around_ms(&backoff, attempt, UINT8_MAX / 2), err);
 }
 
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,

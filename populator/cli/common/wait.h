@@ -35,6 +35,11 @@ void cli_erase_step(const struct cli_session *s);
 void cli_note_progress(struct cli_session *s);
 /* Return when --patience runs out unless there is more progress. */
 uint64_t cli_get_stall_deadline(const struct cli_session *s);
+/*
+ * Pause after attempt number `attempt`, counting from 0. The first pauses are short, because a
+ * transfer normally begins with a few attempts that are too early.
+ */
+int cli_pause_before_retry(struct cli_session *s, unsigned attempt, struct dc_err *err);
 
 /*
  * Call check until it returns CLI_DONE or CLI_FAILED, and print each new state to standard

@@ -33,7 +33,6 @@
 #include "net/retrying_call.h"
 #include "runtime/progress_tracker.h"
 
-#define RETRY_DELAY_MS 1000u
 #define STALL_S        60
 #define ACCEPT_EXTENTS "Accept: " DC_EXTENTS_TYPE
 /*
@@ -328,7 +327,7 @@ static int retry_step(struct download *d,
                       enum step (*step)(struct download *d, struct dc_err *err),
                       struct dc_err *err)
 {
-    for (;;) {
+    for (unsigned attempt = 0;; attempt++) {
         if (cli_export_await(&d->export, cli_get_stall_deadline(&d->session), err) != 0 ||
             ensure_port_forward(d, err) != 0)
             return -1;
@@ -341,7 +340,8 @@ static int retry_step(struct download *d,
                 d->s->stall_timeout_s,
                 d->target.stream_digest ? "" : "; the same command resumes where it stopped");
         const bool was_ended_for_zeros = d->stdout_zeros_ns >= STDOUT_ZEROS_NS;
-        if (cli_pause(&d->session, was_ended_for_zeros ? 0 : RETRY_DELAY_MS, err) != 0)
+        if ((was_ended_for_zeros ? cli_pause(&d->session, 0, err)
+                                 : cli_pause_before_retry(&d->session, attempt, err)) != 0)
             return -1;
     }
 }

@@ -28,7 +28,7 @@
 #include "cli/transfer/upload.h"
 #include "copy/progress.h"
 
-#define RETRY_DELAY_MS 1000u
+#define TOKEN_RENEWAL_MS 1000u
 
 struct upload {
     const struct cli_settings *s;
@@ -308,7 +308,7 @@ static enum step attempt_upload(struct upload *u, struct dc_err *err)
 
 static int send_all(struct upload *u, struct dc_err *err)
 {
-    for (;;) {
+    for (unsigned attempt = 0;; attempt++) {
         enum step step = attempt_upload(u, err);
 
         if (step != STEP_AGAIN)
@@ -316,7 +316,9 @@ static int send_all(struct upload *u, struct dc_err *err)
         if (dc_clock_ns() >= cli_get_stall_deadline(&u->session))
             return dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience)",
                            u->s->stall_timeout_s);
-        if (cli_pause(&u->session, RETRY_DELAY_MS, err) != 0)
+        /* A rejected token has only one retry, which must leave time for its renewal. */
+        if ((u->token_rejections > 0 ? cli_pause(&u->session, TOKEN_RENEWAL_MS, err)
+                                     : cli_pause_before_retry(&u->session, attempt, err)) != 0)
             return -1;
     }
 }
