@@ -13,6 +13,7 @@
 #include "base/crypto/digest.h"
 #include "base/crypto/extents_digest.h"
 #include "base/num.h"
+#include "base/system/required_memory.h"
 #include "base/text/buf.h"
 #include "base/text/text.h"
 #include "base/volume/extents.h"
@@ -234,7 +235,7 @@ static bool send_copies(const struct download *d, const ProtobufCBinaryData *pie
                         uint64_t count)
 {
     const size_t per_chunk = (size_t)DC_MIN(count, (uint64_t)(COPIES_BYTES / piece->len));
-    dc_autofree char *copies = per_chunk > 1 ? malloc(per_chunk * piece->len) : NULL;
+    dc_autofree char *copies = per_chunk > 1 ? dc_xmalloc(per_chunk * piece->len) : NULL;
 
     for (size_t i = 0; copies && i < per_chunk; i++)
         memcpy(copies + i * piece->len, piece->data, piece->len);
