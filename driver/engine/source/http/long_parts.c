@@ -140,19 +140,20 @@ static bool is_worth_pulling(const struct part *part)
 struct part *long_parts_find_ready(const struct source_parts *p)
 {
     const struct source_http *s = p->owner;
-    struct part *part;
 
     if (p->own_bytes == 0 || s->out < s->any_order.from || !are_trusted(p) ||
         pulled_ranges_is_full(&s->any_order.pulled))
         return NULL;
     if (p->draining && count_ready_bytes(p->draining) > 0)
         return p->draining;
-    TAILQ_FOREACH(part, &p->queue, link)
-    {
+    /* The parts take turns, or a slow consumer would leave the last ones to finish alone. */
+    struct part *part = p->draining;
+    for (unsigned i = 0; i < p->queued; i++) {
+        part = part && TAILQ_NEXT(part, link) ? TAILQ_NEXT(part, link) : TAILQ_FIRST(&p->queue);
         if (is_worth_pulling(part))
-            break;
+            return part;
     }
-    return part;
+    return NULL;
 }
 
 bool parallel_ranges_pull_ahead(struct source_http *s, struct dc_span *span)

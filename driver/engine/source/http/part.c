@@ -87,7 +87,9 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     part->answered_ms = dc_clock_ms();
     if (source_http_check_range(s, head, part->got, part->request_end, &part->err) != 0)
         return false;
-    source_http_record_latency(s, part->requested_ms);
+    /* A reused connection answers sooner, but among so many responses, one proves nothing. */
+    const uint64_t waited_ms = part->answered_ms - part->requested_ms + 1;
+    s->latency_ms -= (s->latency_ms - DC_MIN(s->latency_ms, waited_ms)) / 8;
     return true;
 }
 
