@@ -75,11 +75,12 @@ size_t source_http_put(struct source_http *s, const char *data, size_t len)
 
     for (bool fits = true; fits && done < len;) {
         uint64_t n = len - done;
-        const size_t took = !pulled_ranges_has(&s->any_order.pulled, s->got, &n)
-                                ? append_bytes(s, data + done, (size_t)n)
-                            : skip_bytes(s, n) ? (size_t)n
-                                               : 0;
+        size_t took = 0;
 
+        if (!pulled_ranges_has(&s->any_order.pulled, s->got, &n))
+            took = append_bytes(s, data + done, (size_t)n);
+        else if (skip_bytes(s, n))
+            took = (size_t)n;
         fits = took == n;
         done += took;
     }

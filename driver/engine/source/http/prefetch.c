@@ -91,7 +91,8 @@ static void request_range(struct http_prefetched *range)
         drop_range(range);
 }
 
-void http_prefetch_start(struct source_http *s)
+/* Sends the requests that are due, if ranges are known to be cheap. */
+static void request_due_ranges(struct source_http *s)
 {
     const bool are_ranges_cheap =
         s->options.ranges == DC_RANGES_TRUSTED || s->range_test.state == RANGE_TEST_PASSED;
@@ -119,7 +120,7 @@ void http_prefetch_add(struct source_http *s, uint64_t off, uint64_t len)
             (struct http_prefetched){.owner = s, .state = PREFETCH_DUE, .off = off, .len = len};
         /* Later requests can use these connections. */
         dc_http_keep_connections(s->http, PREFETCH_RANGES + OTHER_CONNECTIONS);
-        http_prefetch_start(s);
+        request_due_ranges(s);
         return;
     }
 }
@@ -128,7 +129,7 @@ bool http_prefetch_replay(struct source_http *s)
 {
     struct http_prefetched *range = find_range(s, s->got);
 
-    http_prefetch_start(s);
+    request_due_ranges(s);
     if (!range || range->state == PREFETCH_UNUSED)
         return false;
     if (range->state == PREFETCH_REQUESTED && !range->is_awaited) {

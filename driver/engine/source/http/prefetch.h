@@ -38,8 +38,6 @@ struct http_prefetch {
 void dc_source_prefetch(struct dc_source *src, uint64_t off, uint64_t len);
 
 void http_prefetch_add(struct source_http *s, uint64_t off, uint64_t len);
-/* Sends the requests that are due, if ranges are known to be cheap. */
-void http_prefetch_start(struct source_http *s);
 /*
  * Continues the source from a prefetched range, or makes it wait for one. Returns false if the
  * next byte needs a request of its own.
