@@ -466,13 +466,8 @@ static void copy_from_window(struct layer_prefetch *p, struct dc_span *span, uin
     const struct piece *piece = get_piece(p, 0);
     const size_t wanted = (size_t)DC_MIN(ready, (uint64_t)span->cap);
 
-    for (span->len = 0; span->len < wanted;) {
-        size_t len = wanted - (size_t)span->len;
-        const char *data = reorder_window_read(&p->window, p->start + span->len, &len);
-
-        memcpy((char *)span->buf + span->len, data, len);
-        span->len += len;
-    }
+    reorder_window_copy(&p->window, p->start, span->buf, wanted);
+    span->len = wanted;
     p->start += wanted;
     p->delivered += wanted;
     p->is_joined |= is_range(piece);

@@ -8,7 +8,6 @@
  * ready. When the source's position reaches the part, it skips what has been pulled.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "source/http/parts.h"
 
@@ -165,11 +164,7 @@ bool parallel_ranges_pull_ahead(struct source_http *s, struct dc_span *span)
     span->kind = DC_SPAN_DATA;
     span->off = part->pulled;
     span->len = DC_MIN(count_ready_bytes(part), (uint64_t)span->cap);
-    for (size_t done = 0, n; (n = (size_t)span->len - done) > 0; done += n) {
-        const char *data = reorder_window_read(&part->own_window, span->off + done, &n);
-
-        memcpy((char *)span->buf + done, data, n);
-    }
+    reorder_window_copy(&part->own_window, span->off, span->buf, (size_t)span->len);
     pulled_ranges_add(&s->any_order.pulled, span->off, span->len);
     part->pulled += span->len;
     parts_count_delivered(s->parts, (size_t)span->len);

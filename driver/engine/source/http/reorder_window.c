@@ -84,6 +84,15 @@ const char *reorder_window_read(const struct reorder_window *w, uint64_t off, si
     return (*find_page(w, off))->data + off % PAGE_BYTES;
 }
 
+void reorder_window_copy(const struct reorder_window *w, uint64_t off, char *to, size_t len)
+{
+    for (size_t n; (n = len) > 0; off += n, to += n, len -= n) {
+        const char *data = reorder_window_read(w, off, &n);
+
+        memcpy(to, data, n);
+    }
+}
+
 void reorder_window_advance(struct reorder_window *w, uint64_t start)
 {
     for (; w->first < start / PAGE_BYTES; w->first++) {

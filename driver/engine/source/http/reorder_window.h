@@ -35,5 +35,7 @@ void reorder_window_write(struct reorder_window *w, uint64_t off, const char *da
  * memory.
  */
 const char *reorder_window_read(const struct reorder_window *w, uint64_t off, size_t *len);
+/* Copies the `len` bytes stored at `off` to `to`. */
+void reorder_window_copy(const struct reorder_window *w, uint64_t off, char *to, size_t len);
 /* Moves the window forward and discards the data before `start`. */
 void reorder_window_advance(struct reorder_window *w, uint64_t start);
