@@ -386,6 +386,8 @@ static void pushes_a_claim(void)
 /* Ends a push just after a poll, and returns how long its export then takes to react. */
 static uint64_t end_push(const char *name, enum dc_err_kind error)
 {
+    sim_allow_faults(false);
+    sim_bucket_is.push_ms = SIM_DAY;
     const json_t *export = create_export("shop", name, CLAIM, "disk", to_bucket(name));
 
     sim_await(export_is(export, "Running", "Pushing"));
@@ -394,6 +396,10 @@ static uint64_t end_push(const char *name, enum dc_err_kind error)
     sim_await(dc_json_int(sim_latest(export), "status.push.storedBytes") > stored);
     const uint64_t ended_ms = sim_now();
     sim_end_push(name, error);
+    /* A restarted controller repeats the push, which then ends in the same way. */
+    sim_bucket_is.push_ms = SIM_SECOND;
+    sim_bucket_is.denies = error == DC_DENIED;
+    sim_allow_faults(true);
     sim_await(error == DC_OK ? export_is(export, "Succeeded", "Pushed")
                              : export_is(export, "Pending", dc_err_reason(error)));
     const uint64_t delay_ms = sim_now() - ended_ms;
@@ -414,7 +420,6 @@ static void learns_of_the_end_of_a_push_at_once(void)
 {
     sim_create_filled_claim("shop", "disk", "monday");
     give_login("shop");
-    sim_bucket_is.push_ms = SIM_DAY;
 
     sim_bucket_is.is_silent = true;
     const size_t first = count_export_updates();
