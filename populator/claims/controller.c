@@ -102,6 +102,8 @@ static void on_claim_changed(void *context, const json_t *old, const json_t *now
         dc_end_unwritten_period(dc_work_runtime(c->work)->caches, dc_namespace(old),
                                 dc_name(old));
     }
+    if (!old)
+        dc_import_stop_counting(c, now);
     if (!c->placements_loaded)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);

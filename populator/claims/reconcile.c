@@ -325,7 +325,7 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
         dc_placements_load(&c->observer, view);
     c->placements_loaded = true;
     if (dc_handle_action_responses(&run))
-        dc_import_record_probe(c, e);
+        dc_import_record_probe(c, view, e);
     /* No periodic resync is needed, because the plan sets its own timers. */
     out->finished = true;
     dc_observe_claim(&c->observer, view, e, &s);

@@ -230,34 +230,93 @@ void probe_imports_once_an_agent_is_ready(void)
     assert_int_equal(sim_source(URL)->probes, probes);
 }
 
-static void expect_count(const json_t *import, unsigned reads)
+/* `bytes` is 0 if the Import must report no size. */
+static void expect_count(const json_t *import, unsigned reads, uint64_t bytes)
 {
     sim_run_for(SIM_MINUTE);
     if (!sim_is_calm())
         return;
+    assert_true(is_probed(import));
     assert_int_equal(sim_source(URL)->layer_reads, reads);
-    assert_int_equal(dc_json_int(sim_latest(import), "status.virtualSize"),
-                     sim_source(URL)->bytes);
+    assert_string_equal(dc_json_str(sim_latest(import), "status.validator"),
+                        sim_source(URL)->content);
+    assert_int_equal(dc_json_int(sim_latest(import), "status.virtualSize"), bytes);
     assert_int_equal(dc_json_int(sim_latest(import), "status.requiredSize.filesystem"),
-                     100 * DC_GIB);
+                     bytes > 0 ? 100 * DC_GIB : 0);
 }
 
-/* However many PVCs there are, probes download the layers once for each version. */
+static const json_t *create_layers_import(const char *name, const char *image)
+{
+    return sim_create("{kind: Import, metadata: {namespace: app, name: %s}, spec: "
+                      "{contentType: files, registry: {url: '%s'}}}",
+                      name, image);
+}
+
+/* A PVC has its size, so only its fill downloads the layers. */
+void skip_counting_layers_for_a_pvc(void)
+{
+    static const char image[] = "docker://registry.example.org/app:1";
+    struct sim_source *source = sim_source(image);
+
+    source->has_layers = true;
+    source->probe_ms = 5 * SIM_SECOND;
+    /* The PVC arrives while the Import counts, as with one manifest for both. */
+    const json_t *import = create_layers_import("image", image);
+    sim_await(source->probes > 0);
+    await_filled(create_claim("first", import, ""), image);
+    sim_await(is_probed(import));
+    sim_require_if_calm(source->layer_reads == 0);
+
+    /* The PVC exists first, and waits for a pod. */
+    const json_t *claim = create_claim(
+        "waits", sim_yaml("{kind: Import, metadata: {namespace: app, name: second}}"),
+        "storageClassName: late");
+    sim_settle();
+    import = create_layers_import("second", image);
+    sim_await(is_probed(import));
+    sim_require_if_calm(source->layer_reads == 0);
+    sim_delete(claim);
+
+    /* The image is pushed only after its Import has failed. */
+    source->http_status = 404;
+    import = create_layers_import("early", image);
+    sim_await(dc_json_at(sim_latest(import), "status.error") != NULL);
+    sim_run_for(SIM_MINUTE);
+    source->http_status = 0;
+    await_filled(create_claim("late", import, ""), image);
+    sim_await(is_probed(import));
+    sim_require_if_calm(source->layer_reads == 0);
+
+    /* A file without a Content-Length is not measured either. */
+    sim_source(URL)->has_layers = true;
+    sim_source(URL)->probe_ms = 5 * SIM_SECOND;
+    const json_t *file = sim_create("{kind: Import, metadata: {namespace: app, name: file}, "
+                                    "spec: {contentType: files, http: {url: '" URL "'}}}");
+    await_filled(create_claim("file", file, ""), URL);
+    sim_require_if_calm(sim_source(URL)->layer_reads == 0);
+
+    /* The fill finds that the files do not fit. */
+    sim_set_needed_bytes(2 * DC_GIB);
+    claim = create_claim("small", import, "");
+    sim_await(dc_json_text_is(population_of(claim), "status.error.remedy", "UseLargerVolume"));
+    assert_false(is_bound(claim));
+}
+
+/* An Import without a PVC counts the files, and reports that size until the image changes. */
 void download_layers_once_for_all_probes(void)
 {
     sim_source(URL)->has_layers = true;
     sim_source(URL)->probe_ms = 5 * SIM_SECOND;
     const json_t *import = create_import("image", URL);
+    expect_count(import, 1, DC_MIB);
     const json_t *first = create_claim("first", import, "");
     await_filled(create_claim("second", import, ""), URL);
     await_filled(first, URL);
-    expect_count(import, 1);
-    await_filled(create_claim("later", import, ""), URL);
-    expect_count(import, 1);
+    expect_count(import, 1, DC_MIB);
     sim_source(URL)->content = "newer";
     sim_source(URL)->bytes = 2 * DC_MIB;
     await_filled(create_claim("newer", import, ""), "newer");
-    expect_count(import, 2);
+    expect_count(import, 1, 0);
 
     struct sim_source *bad = sim_source(URL "?bad");
     bad->has_layers = bad->has_bad_name = true;

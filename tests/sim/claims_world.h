@@ -55,6 +55,7 @@ void report_refused_token(void);
 void await_long_listing(void);
 void refuse_large_certificates(void);
 void probe_imports_once_an_agent_is_ready(void);
+void skip_counting_layers_for_a_pvc(void);
 void download_layers_once_for_all_probes(void);
 void share_probe_slots_fairly_between_namespaces(void);
 void close_uploads_when_their_pvcs_are_deleted(void);

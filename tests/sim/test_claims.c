@@ -583,6 +583,7 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(replace_older_population, with_agents, 5)},
     {CHECKED(survive_refused_populations, with_agents, 1), .serve = serve_refusals},
     {CHECKED(defer_status_writes_while_pvcs_keep_arriving, with_agents, 1)},
+    {CHECKED(skip_counting_layers_for_a_pvc, with_agents, 5)},
     {CHECKED(download_layers_once_for_all_probes, with_agents, 5)},
     {CHECKED(report_failing_webhook, with_agents, 1), .serve = serve_refusals},
     {CHECKED(report_refused_token, with_agents, 1), .serve = serve_refusals,

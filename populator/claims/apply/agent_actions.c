@@ -313,6 +313,25 @@ static void describe_volume(const struct dc_action_run *run, const json_t *volum
 
 /* --- Probe --- */
 
+/*
+ * Whether the probe may download an image's layers, or a file without a Content-Length, to
+ * count what is in them. The result only tells a user how large a PVC must be. A PVC that
+ * exists has its size, and its fill checks the space and the names as it writes.
+ */
+static bool should_count_files(const struct dc_action_run *run)
+{
+    const json_t *import = run->s->source;
+
+    if (run->entry->import)
+        return !dc_import_may_download_to_count(json_object_get(import, "spec")) ||
+               !dc_import_has_unbound_claim(run->view, import);
+    /* If the layers have been rejected, fail again before a volume is provisioned. */
+    const enum dc_err_kind error =
+        dc_err_kind_of(dc_json_text_or_empty(import, "status.error.reason"));
+
+    return dc_import_is_refused(import) && (error == DC_BAD_INPUT || error == DC_UNSUPPORTED);
+}
+
 void dc_run_probe(struct dc_action_run *run)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
@@ -324,12 +343,7 @@ void dc_run_probe(struct dc_action_run *run)
     struct dc_agent_pod pod;
     struct dc_err err = {0};
 
-    /*
-     * Reading an image's layers is slow, so a PVC's probe normally skips it. If the Import has
-     * been rejected, read them anyway, so that invalid file names fail before a volume is
-     * provisioned.
-     */
-    req.reads_layers = e->import || dc_import_is_refused(run->s->source);
+    req.reads_layers = should_count_files(run);
     const bool only_lists =
         dc_import_has_listing(spec) && !(req.reads_layers && dc_import_has_layers(spec));
     run->awaits_shared_listing =
@@ -366,6 +380,7 @@ void dc_run_probe(struct dc_action_run *run)
     }
     if (run->out->job) /* Deleting the PVC must not wait for the probe. */
         run->out->job->interruptible = true;
+    e->is_counting_files = req.reads_layers && dc_import_may_download_to_count(spec);
     if (run->out->job && only_lists)
         dc_listing_begin(e, run->view->now_ms);
 }

@@ -44,6 +44,8 @@ struct dc_entry {
     bool import; /* The entry belongs to an Import instead of a PVC. */
     /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
     bool needs_probe_pod;
+    /* The last probe that was started may download the source, to count its files. */
+    bool is_counting_files;
     bool awaits_scheduler;  /* `yield_ms` is the start of the wait for a selected node. */
     bool needs_worker_pod;  /* Direct mode has failed, so a worker pod must write the volume. */
     bool avoids_agents;     /* An agent has refused a probe or a fill, for lack of a sandbox. */

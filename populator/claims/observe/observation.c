@@ -128,6 +128,20 @@ static void add_upload_key(const json_t *claim, struct dc_keys *ret)
     add_source_key(claim, "Upload", ret);
 }
 
+static void add_unbound_import_key(const json_t *claim, struct dc_keys *ret)
+{
+    if (!dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim))
+        add_source_key(claim, "Import", ret);
+}
+
+bool dc_import_has_unbound_claim(struct dc_view *view, const json_t *import)
+{
+    static const struct dc_index unbound = {DC_KUBE_PVC, add_unbound_import_key};
+
+    return json_array_size(
+               dc_view_find(view, &unbound, dc_namespace(import), dc_name(import))) > 0;
+}
+
 const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns,
                                   const char *name)
 {

@@ -25,9 +25,7 @@ struct import {
     struct dc_probe_findings found;
     int64_t generation;      /* The generation of the Import that `found` describes. */
     char claim[DC_UID_SIZE]; /* The last PVC that started its own probe. */
-    /* The validator of an image whose layers a PVC's probe has skipped, or NULL. */
-    char *uncounted;
-    bool has_new_secrets; /* The Secrets have changed since the probe failed. */
+    bool has_new_secrets;    /* The Secrets have changed since the probe failed. */
 };
 
 /* Returns how much longer a final probe result may be reused, or 0. */
@@ -110,20 +108,41 @@ static void store_probe_result(struct dc_claims *c, const char *uid, int64_t gen
     i->generation = generation;
 }
 
-/*
- * Counting the files in image layers requires a download, so that is left to the Import's own
- * probe, once for each version.
- */
-void dc_import_record_probe(struct dc_claims *c, const struct dc_entry *claim)
+/* Whether the Import's status has a count of the files in the version that `p` has found. */
+static bool has_count_of_version(const json_t *import, const struct dc_probe_findings *p)
+{
+    return !dc_import_needs_probe(import) && dc_json_at(import, "status.files") &&
+           dc_json_text_is(import, "status.validator", dc_text(p->validator));
+}
+
+/* A PVC's probe does not count the files in layers, so it keeps a count that is still valid. */
+void dc_import_record_probe(struct dc_claims *c, struct dc_view *view,
+                            const struct dc_entry *claim)
 {
     const struct dc_probe_findings *p = &claim->probe;
+    const bool lacks_count =
+        p->state == DC_PROBE_OK && p->files == 0 && strcmp(p->format, "files") == 0;
 
-    if (p->state != DC_PROBE_OK || p->files > 0 || strcmp(p->format, "files") != 0) {
+    if (!lacks_count ||
+        !has_count_of_version(dc_view_by_uid(view, DC_KUBE_IMPORT, claim->source_uid), p))
         store_probe_result(c, claim->source_uid, claim->source_generation, p);
+}
+
+void dc_import_stop_counting(struct dc_claims *c, const json_t *claim)
+{
+    if (!dc_is_our_claim(claim) || strcmp(dc_claim_source_kind(claim), "Import") != 0 ||
+        dc_json_str(claim, "spec.volumeName"))
         return;
+    const struct dc_entry *e;
+
+    TAILQ_FOREACH(e, &c->import_probes.running, probe_link)
+    {
+        if (e->is_counting_files && strcmp(dc_text(e->ns), dc_namespace(claim)) == 0 &&
+            strcmp(dc_text(e->name), dc_claim_source_name(claim)) == 0) {
+            dc_interrupt_job(c->work, &dc_import_reconciler, e->uid);
+            return;
+        }
     }
-    struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, claim->source_uid);
-    dc_text_set(&i->uncounted, dc_text(p->validator));
 }
 
 void dc_import_record_fill(struct dc_claims *c, const struct dc_entry *claim,
@@ -169,17 +188,10 @@ static bool still_needs_probe(const json_t *import, const struct dc_outcome *out
     return dc_import_needs_probe(next);
 }
 
-static bool is_outdated(const json_t *import, const struct import *i)
-{
-    return i->uncounted && !dc_json_is_deleting(import) &&
-           !dc_json_text_is(import, "status.validator", i->uncounted);
-}
-
 static void store_own_probe_result(struct import *i)
 {
     dc_probe_copy(&i->found, &i->entry.probe);
     i->generation = i->entry.source_generation;
-    free(dc_steal(i->uncounted));
     i->has_new_secrets = false;
     dc_secrets_forget(&i->entry.secrets);
 }
@@ -204,8 +216,8 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
 {
     const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
     uint64_t rest_ms = get_probe_validity_ms(&i->entry.probe, run->view->now_ms);
-    const bool is_due = still_needs_probe(import, run->out) || is_outdated(import, i) ||
-                        (i->has_new_secrets && awaits_secrets(import));
+    const bool is_due =
+        still_needs_probe(import, run->out) || (i->has_new_secrets && awaits_secrets(import));
     struct dc_action action;
 
     if (rest_ms > 0) {
@@ -275,7 +287,6 @@ static void clear_import(void *context, void *state)
     dc_listing_end(c, &i->entry, false);
     dc_probes_release_slot(&c->import_probes, &i->entry);
     dc_probe_forget(&i->found);
-    free(i->uncounted);
     dc_entry_done(&i->entry);
 }
 

@@ -20,7 +20,13 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
                            struct dc_entry *claim, const struct dc_observation *s,
                            struct dc_outcome *out);
 /* Passes the result of a PVC's probe on to the status of its Import. */
-void dc_import_record_probe(struct dc_claims *c, const struct dc_entry *claim);
+void dc_import_record_probe(struct dc_claims *c, struct dc_view *view,
+                            const struct dc_entry *claim);
+/*
+ * Cancels the download with which the Import of a new PVC counts its files, because the PVC has
+ * its size already. The Import is then probed without the count.
+ */
+void dc_import_stop_counting(struct dc_claims *c, const json_t *claim);
 /* Fills in an Import's status from a finished fill, in case it could not be probed. */
 void dc_import_record_fill(struct dc_claims *c, const struct dc_entry *claim,
                            const struct dc_observation *s);

@@ -13,6 +13,7 @@
 #include "cli/common/text_output.h"
 #include "cli/populate/populate.h"
 #include "copy/arguments.h"
+#include "shared/source_spec/import_kinds.h"
 
 #define S3_PREFIX "s3+"
 /*
@@ -216,13 +217,26 @@ static uint64_t measure_source_locally(struct cli_population *p, struct dc_err *
            (strcmp(info.format, "tar") == 0 ? TAR_GROWTH : COMPRESSED_GROWTH);
 }
 
+/*
+ * Waiting for the probe reports a wrong URL before a PVC exists. With --size, that is not worth
+ * a download of all layers, which Decant skips once the PVC exists.
+ */
+static bool should_await_probe(struct cli_population *p)
+{
+    const struct cli_settings *s = p->session.settings;
+
+    if (s->dry_run)
+        return false;
+    return s->size == 0 || get_command(p)->lacks_evidence ||
+           (!s->no_wait && !dc_import_has_layers(p->spec));
+}
+
 static int inspect_source(struct cli_population *p, struct dc_err *err)
 {
     const struct cli_settings *s = p->session.settings;
     struct dc_err cause = {0};
 
-    if (!s->dry_run && (!s->no_wait || s->size == 0 || get_command(p)->lacks_evidence) &&
-        cli_wait(&p->session, check_probe, p, 0, err) != CLI_DONE)
+    if (should_await_probe(p) && cli_wait(&p->session, check_probe, p, 0, err) != CLI_DONE)
         return -1;
     if (get_command(p)->lacks_evidence)
         return fail_unknown_content(p, err);

@@ -81,6 +81,23 @@ bool dc_import_has_layers(const json_t *spec)
     return has_files(spec, true);
 }
 
+static bool is_web_file(const json_t *source)
+{
+    return json_object_get(source, "http") != NULL;
+}
+
+bool dc_import_may_download_to_count(const json_t *spec)
+{
+    const json_t *directory;
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "folders"), i, directory)
+        if (is_web_file(directory))
+            return true;
+    return dc_import_has_layers(spec) ||
+           (dc_json_text_is(spec, "contentType", "files") && is_web_file(spec));
+}
+
 bool dc_import_keeps_image_modes(const json_t *spec)
 {
     return dc_import_has_layers(spec) && dc_json_int(spec, "files.fileMode") == 0;

@@ -56,5 +56,10 @@ bool dc_import_has_listing(const json_t *spec);
  * registry.
  */
 bool dc_import_has_layers(const json_t *spec);
+/*
+ * Whether counting the Import's files may take a full download: of an image's layers, or of a
+ * file whose web server reports no size.
+ */
+bool dc_import_may_download_to_count(const json_t *spec);
 /* Whether the Import may have files of a container image that are not world-readable. */
 bool dc_import_keeps_image_modes(const json_t *spec);
