@@ -322,6 +322,8 @@ static void delete_temporary_pvc(struct dc_action_run *run)
     dc_text_set(&e->last.refused_by,
                 was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName") : "");
     dc_text_set(&e->last.rejected, a->rejects_node ? s->observed.temporary_pvc.node : "");
+    if (a->rejects_node)
+        dc_text_set(&e->provisioning_error, s->observed.temporary_pvc.problem);
     /*
      * The agent is normally told to forget the fill when our finalizer is removed, so do that
      * now if there is none.

@@ -163,6 +163,7 @@ void dc_entry_done(struct dc_entry *e)
                            e->name,
                            e->source_name,
                            e->kept_route,
+                           e->provisioning_error,
                            e->last.refusal,
                            e->last.rejected,
                            e->last.refused_by,

@@ -127,7 +127,8 @@ struct dc_entry {
     struct dc_growth growth; /* For the next temporary PVC, after one was too small. */
     unsigned restarts, rejections;
     uint64_t discarded_ms, rejected_ms;
-    uint64_t read_only_ms; /* When the PV was first seen with ReadOnlyMany, or 0. */
+    char *provisioning_error; /* The provisioner's error at the last rejection, or NULL. */
+    uint64_t read_only_ms;    /* When the PV was first seen with ReadOnlyMany, or 0. */
     json_t *rejected; /* Maps each node that we chose to its number of provisioning failures. */
     json_t *replaced; /* Maps the UID of each temporary PVC that kept failing to its node. */
     uint64_t placing_ms; /* When the search for a node began, or 0. */

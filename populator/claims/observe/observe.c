@@ -696,6 +696,7 @@ void dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct
     o->discarded_ms = e->discarded_ms;
     o->rejections = e->rejections;
     o->rejected_ms = e->rejected_ms;
+    o->provisioning_error = e->provisioning_error;
     if (e->deleting_ms == 0 && dc_json_is_deleting(ret->claim))
         e->deleting_ms = view->now_ms;
     observe_claim(view, e, ret->claim, &o->claim);

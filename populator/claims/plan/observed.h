@@ -261,6 +261,8 @@ struct dc_observed {
     unsigned rejections; /* How often provisioning has failed on a node that we chose. */
     /* The times of the last restart and the last rejection. */
     uint64_t discarded_ms, rejected_ms;
+    /* The provisioner's error at the last rejection, or NULL if it has reported none. */
+    const char *provisioning_error;
     uint64_t read_only_ms;      /* When the PV was first seen with ReadOnlyMany, or 0. */
     bool has_node_restrictions; /* The CDI object restricts the nodes on which fills run. */
     bool releasing; /* Decant is being uninstalled, so unfinished PVCs are released. */

@@ -238,6 +238,18 @@ static void add_encryption_header_size(const struct dc_observed *o, struct dc_ac
         a->bytes = DC_MAX(a->bytes, o->claim.request_bytes) + o->class.header_bytes;
 }
 
+/* Repeats the provisioner's error, whose Event belongs to a temporary PVC that is gone. */
+static void report_rejected_nodes(const struct dc_observed *o, struct dc_action *a)
+{
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
+                "%s could not provision a volume on %u nodes in a row; retrying them "
+                "automatically, next node %s. %s%.400s",
+                o->class.provisioner, o->rejections, a->node,
+                o->provisioning_error ? "Last error: "
+                                      : "Check the free capacity of the storage",
+                o->provisioning_error ? o->provisioning_error : "");
+}
+
 /* Creates the temporary PVC, with a back-off if earlier attempts have failed. */
 static bool create_temporary_pvc(const struct dc_observed *o, struct dc_action *a)
 {
@@ -266,10 +278,7 @@ static bool create_temporary_pvc(const struct dc_observed *o, struct dc_action *
         plan_must_wait(o, o->discarded_ms, dc_plan_backoff_ms(o->restarts, o->jitter), a))
         return true;
     if (o->rejections > 0 && !plan_has_text(o->claim.selected_node)) {
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
-                    "%s could not provision a volume on %u nodes in a row; retrying them "
-                    "automatically, next node %s. Check the free capacity of the storage",
-                    o->class.provisioner, o->rejections, a->node);
+        report_rejected_nodes(o, a);
         if (plan_must_wait(o, o->rejected_ms, dc_plan_backoff_ms(o->rejections, o->jitter), a))
             return true;
     }

@@ -94,6 +94,10 @@ static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigne
       o->claim.immediate = true; o->agents.new_node = "")                                      \
     X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";     \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                    \
+    X(rejected_with_error, consumer, REST, Provisioning, "NodeRejected",                       \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS;                    \
+      o->provisioning_error = "no room")                                                       \
     X(rejected_before, consumer, CREATE_TEMPORARY_PVC, Provisioning, "NodeRejected",           \
       o->claim.selected_node = "";                                                             \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)             \
