@@ -188,7 +188,20 @@ static bool report_if_deficient(const struct cli_operation *p, const json_t *sna
     return missing || losses != 0;
 }
 
-/* Shows the progress of the copies of a restore's current group, if any has begun. */
+/* Whether a temporary PVC is held up by an error, or by something that a user must provide. */
+static bool is_copy_held_up(const struct dc_activity *copy)
+{
+    /* These two end as the restore stops the workload, or creates the PVC's source. */
+    const bool awaits_restore = strcmp(copy->reason, "CloneSourceInUse") == 0 ||
+                                strcmp(copy->reason, "SourceObjectNotFound") == 0;
+
+    return copy->failing_ms > 0 || (copy->state == DC_STATE_WAITING && !awaits_restore);
+}
+
+/*
+ * Shows the progress of the copies of a restore's current group, if any has begun. An error
+ * gets a line of its own, because a progress line is cut to the width of the terminal.
+ */
 static void describe_restore(struct cli_session *s, const json_t *restore,
                              const json_t *condition, struct dc_buf *state)
 {
@@ -205,6 +218,13 @@ static void describe_restore(struct cli_session *s, const json_t *restore,
 
         if (dc_group_get_turn(json_object_get(restore, "status"), volume) != DC_GROUP_CURRENT)
             continue;
+        const struct dc_activity copy = dc_activity_of(population);
+
+        if (is_copy_held_up(&copy)) {
+            (void)dc_buf_addf(state, "PVC %s: %s", dc_json_text_or_empty(volume, "claimName"),
+                              copy.message);
+            return;
+        }
         done += dc_json_int(population, "status.bytesDone");
         total += dc_json_int(population, "status.bytesTotal");
     }
