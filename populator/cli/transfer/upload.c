@@ -467,6 +467,8 @@ static int run_upload(struct upload *u, struct dc_err *err)
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
     copy_display_close(&u->display, rc == 0);
+    if (rc != 0 && cli_upload_blame_deleted_claim(&u->target, err))
+        u->code = COPY_EXIT_OK;
     if (rc != 0)
         return -1;
     cli_note_progress(&u->session);

@@ -133,6 +133,11 @@ int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err);
  */
 enum cli_upload_state cli_upload_await_ready(struct cli_upload_claim *a, uint64_t until_ns,
                                              struct dc_err *err);
+/*
+ * If the PVC was deleted, replace `err` with that cause and return true. Otherwise the error
+ * would be about a consequence, such as the missing Upload or a rejected token.
+ */
+bool cli_upload_blame_deleted_claim(struct cli_upload_claim *a, struct dc_err *err);
 /* If the gateway has rejected the data for lack of space, add the remedy to err. */
 void cli_upload_advise_on_space(const struct cli_upload_claim *a, struct dc_err *err);
 /* Whether the Upload is annotated with the file fingerprint `mark`. */

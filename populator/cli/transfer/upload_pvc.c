@@ -324,6 +324,35 @@ static enum cli_progress read_url_and_token(struct cli_upload_claim *a, struct d
     return a->token ? CLI_DONE : CLI_WAITS;
 }
 
+/* Reads the PVC. Returns true, with that cause in `err`, if it was deleted or recreated. */
+static bool detect_deleted_claim(struct cli_upload_claim *a, json_t **ret, struct dc_err *err)
+{
+    const enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, ret, err);
+    const bool is_deleted = got == DC_KUBE_NOT_FOUND ||
+                            (got == DC_KUBE_DONE && (dc_json_is_deleting(*ret) ||
+                                                     strcmp(dc_uid(*ret), a->claim_uid) != 0));
+
+    if (!is_deleted)
+        return false;
+    a->failed = false;
+    dc_err_clear(err);
+    (void)dc_fail(err, DC_NOT_FOUND, 0, "PVC %s/%s was deleted, which cancels the upload",
+                  a->ns, a->claim);
+    return true;
+}
+
+bool cli_upload_blame_deleted_claim(struct cli_upload_claim *a, struct dc_err *err)
+{
+    dc_autojson json_t *claim = NULL;
+    struct dc_err cause = {0};
+
+    if (a->session->interrupted || err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT ||
+        !detect_deleted_claim(a, &claim, &cause))
+        return false;
+    *err = cause;
+    return true;
+}
+
 /* Returns CLI_DONE when the PVC is Bound. */
 static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_err *err)
 {
@@ -331,7 +360,7 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     dc_autojson json_t *claim = NULL, *population = NULL;
     struct cli_claim c;
 
-    if (get_object(a, DC_KUBE_PVC, a->claim, &claim, err) != DC_KUBE_DONE)
+    if (detect_deleted_claim(a, &claim, err) || err->kind != DC_OK)
         return CLI_FAILED;
     if (dc_json_text_is(claim, "status.phase", "Bound"))
         return check_populated(a, claim, err) == 0 ? CLI_DONE : CLI_FAILED;
