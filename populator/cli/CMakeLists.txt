@@ -55,7 +55,8 @@ decant_library(cli
         protect/backups/options.c
         status/kept_volumes.c status/list_caches.c status/protection_watch.c status/status.c
         status/status_protection.c status/status_table.c
-        transfer/gateway_client.c transfer/measure_archive.c transfer/port_forward.c transfer/upload.c
+        transfer/gateway_client.c transfer/gateway_route.c transfer/measure_archive.c
+        transfer/port_forward.c transfer/upload.c
         transfer/upload_content.c transfer/upload_extents.c transfer/upload_file.c transfer/upload_pvc.c
     LINK decant_base decant_net decant_copy decant_backup_manifests decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_feature(PROTECTION decant_cli

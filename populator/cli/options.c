@@ -349,8 +349,8 @@ OPTION(
 OPTION(file_name, file_name, STRING, "file-name", "NAME",
        "Store the file or standard input unchanged, as a file with this name.");
 OPTION(gateway_url, url, STRING, "url", "URL",
-       "URL of decant-gateway, such as https://upload.example.org. Default: the URL in the "
-       "Upload, or a port-forward if that cannot be reached.");
+       "URL of decant-gateway, such as https://gateway.example.org. Default: the URL that the "
+       "cluster reports, or a port-forward if that cannot be reached.");
 OPTION(upload_checksum, checksum, STRING, "checksum", "ALG[:HEX]",
        "Compute the checksum of the file before sending it, with md5, sha1, sha256 or "
        "sha512. The PVC is bound only if the received data matches. With :HEX, send the file "
@@ -396,8 +396,9 @@ OPTION(format, format, CHOICE, "format",
     &to_claim, &size, &storage_class, &volume_mode, &access_mode, &wait_for_consumer, &dry_run
 #define CONTENT  &content, &owner, &include, &exclude, &device_nodes
 #define STARTING &cli_option_no_wait, &cli_option_watch_anyway, &cli_option_timeout
-#define GATEWAY \
-    &forward, &gateway_ns, &ca_file, &insecure, &patience, &cli_option_timeout, &progress
+#define GATEWAY                                                                               \
+    &gateway_url, &forward, &gateway_ns, &ca_file, &insecure, &patience, &cli_option_timeout, \
+        &progress
 #define WORD(field, text, ...) \
     .offset = offsetof(struct cli_settings, field), .word = {.name = text, __VA_ARGS__}
 #define SNAPSHOT_SOURCE                                                                \
@@ -442,8 +443,7 @@ static const struct command {
      WORD(file, "FILE",
           .help = "Disk image, block device, archive, directory or ordinary file; or - for "
                   "standard input, which is buffered in $TMPDIR."),
-     .options = {NEW_PVC, CONTENT, &file_name, &upload_checksum, &gateway_url, GATEWAY,
-                 NAMESPACED}},
+     .options = {NEW_PVC, CONTENT, &file_name, &upload_checksum, GATEWAY, NAMESPACED}},
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
           .help = "PVC to download. Unless a VolumeExport with this name serves it, a "

@@ -25,10 +25,10 @@
 #include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "cli/transfer/download.h"
+#include "cli/transfer/gateway_route.h"
 #include "copy/progress.h"
 #include "net/retrying_call.h"
 #include "runtime/progress_tracker.h"
@@ -46,7 +46,7 @@ struct download {
     struct cli_session session;
     struct cli_export export;
     struct cli_target target;
-    struct cli_forward *forward;
+    struct cli_gateway_route route;
     struct copy_display display;
     struct dc_fill_progress progress;
     struct dc_call_server server;
@@ -55,7 +55,6 @@ struct download {
     const char *url, *const *headers; /* URL and headers of the current request. */
     bool write_failed; /* The request failed because the output file could not be written. */
     uint64_t stdout_zeros_ns; /* Time that the current request has spent writing zeros. */
-    bool use_port_forward;
     uint64_t begun_ns, resumed;
     struct dc_progress_tracker scan;
     enum copy_exit code;
@@ -105,8 +104,8 @@ static int prepare_gateway_request(struct dc_call *c, struct dc_http_spec *spec,
     spec->headers = d->headers;
     spec->bearer = d->export.token;
     spec->ca_file = d->s->ca_file;
-    spec->ca_pem = d->s->ca_file ? NULL : d->export.ca;
-    spec->connect_to = d->forward ? cli_forward_get_address(d->forward) : NULL;
+    spec->ca_pem = cli_route_choose_ca(&d->route, d->export.ca);
+    spec->connect_to = cli_route_get_address(&d->route);
     spec->use_proxy_env &= !spec->connect_to;
     spec->stall_timeout_s = STALL_S;
     /* Send no Range header, which the gateway cannot serve while it first compresses a disk. */
@@ -174,20 +173,6 @@ static int on_download_zeros(struct dc_call_range *r, uint64_t len, struct dc_er
 
 /* --- Connecting to the gateway --- */
 
-static int ensure_port_forward(struct download *d, struct dc_err *err)
-{
-    char ns[254];
-
-    if (!d->use_port_forward || (d->forward && cli_forward_get_address(d->forward)))
-        return 0;
-    cli_forward_close(dc_steal(d->forward));
-    if (d->s->gateway_ns)
-        (void)snprintf(ns, sizeof ns, "%s", d->s->gateway_ns);
-    else
-        cli_find_gateway_namespace(&d->session, d->export.url, ns, sizeof ns);
-    return cli_forward_open(&d->session, d->s, ns, &d->forward, err);
-}
-
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
 /* Make one attempt at a request. retry_step() does the retries. */
@@ -204,15 +189,14 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
         return STEP_FAILED;
     }
     if (why.kind == DC_DENIED) {
+        if (cli_route_fall_back_to_system_cas(&d->route, d->export.ca))
+            return STEP_AGAIN;
         *err = why;
         dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
         return STEP_FAILED;
     }
-    if (why.kind == DC_REMOTE && !d->use_port_forward && d->target.size == d->resumed) {
-        cli_notify(&d->session,
-                   "the gateway is not reachable directly; using kubectl port-forward");
-        d->use_port_forward = true;
-    }
+    if (why.kind == DC_REMOTE && d->target.size == d->resumed)
+        (void)cli_route_fall_back_to_port_forward(&d->route);
     return STEP_AGAIN;
 }
 
@@ -329,7 +313,7 @@ static int retry_step(struct download *d,
 {
     for (unsigned attempt = 0;; attempt++) {
         if (cli_export_await(&d->export, cli_get_stall_deadline(&d->session), err) != 0 ||
-            ensure_port_forward(d, err) != 0)
+            cli_route_prepare(&d->route, d->export.url, err) != 0)
             return -1;
         enum step got = step(d, err);
         if (got != STEP_AGAIN)
@@ -434,17 +418,19 @@ enum copy_exit cli_download(const struct cli_settings *s)
                    .stopped = is_interrupted,
                    .arg = &d},
         .range = {.end = UINT64_MAX, .take = on_download_data, .take_zeros = on_download_zeros},
-        .use_port_forward = s->forward,
+        .route.session = &d.session,
     };
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
+    if (!cli_route_check_options(s))
+        return COPY_EXIT_USAGE;
     d.export.formats = cli_choose_formats((enum cli_format)s->format, s->file);
     if (run_download(&d, &err) != 0)
         code = get_exit_code(&d, &err);
     if (d.export.session)
         cli_export_end(&d.export, &err);
-    cli_forward_close(d.forward);
+    cli_route_done(&d.route);
     dc_http_free(d.server.http);
     cli_target_close(&d.target);
     return cli_finish(&d.session, code, &err);

@@ -24,6 +24,7 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "cli/transfer/download_clone.h"
+#include "cli/transfer/gateway_route.h"
 
 /* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
 static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb verb,
@@ -197,6 +198,15 @@ static void free_url_and_token(struct cli_export *e)
     e->url = e->ca = NULL;
 }
 
+/* Returns a new string: the export's `link`, with the gateway's address from --url if set. */
+static char *make_download_url(const struct cli_export *e, const char *link)
+{
+    dc_autofree char *prefix = dc_xasprintf("/v1/export/%s/%s/", e->ns, e->name);
+    const char *path = strstr(link, prefix);
+
+    return e->settings->url && path ? cli_route_make_url(e->settings, path) : dc_xstrdup(link);
+}
+
 static int read_url_and_token(struct cli_export *e, const json_t *export, struct dc_err *err)
 {
     const char *secret = dc_json_text_or_empty(export, "status.tokenSecretRef"), *ca;
@@ -228,7 +238,7 @@ static int read_url_and_token(struct cli_export *e, const json_t *export, struct
     if (dc_base64_decode(coded, &e->token, NULL, err) != 0)
         return dc_wrap(err, "Secret %s/%s", e->ns, secret);
     e->token[strcspn(e->token, "\r\n")] = '\0';
-    e->url = dc_xstrdup(url);
+    e->url = make_download_url(e, url);
     e->ca = ca[0] ? dc_xstrdup(ca) : NULL;
     return 0;
 }

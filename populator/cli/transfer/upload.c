@@ -23,8 +23,9 @@
 #include "base/system/required_memory.h"
 #include "base/time/clock.h"
 #include "cli/common/content_type.h"
-#include "cli/common/find_installation.h"
 #include "cli/common/text_output.h"
+#include "cli/common/wait.h"
+#include "cli/transfer/gateway_route.h"
 #include "cli/transfer/upload.h"
 #include "copy/progress.h"
 
@@ -36,14 +37,10 @@ struct upload {
     struct cli_upload_file image;
     struct cli_upload_claim target;
     struct cli_gateway gateway;
-    struct cli_forward *forward;
+    struct cli_gateway_route route;
     struct copy_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
-    /* Use a port-forward, because of --forward or because the gateway is unreachable. */
-    bool use_port_forward;
-    /* Use the system's CAs, because Decant's CA did not verify the gateway. */
-    bool use_system_cas;
     bool has_sent_data; /* This run has sent some data. */
     bool extents_refused;
     uint64_t resumed;
@@ -91,55 +88,24 @@ static int compute_checksum(struct upload *u, const char *wanted, struct dc_err 
 
 static int prepare_gateway_connection(struct upload *u, struct dc_err *err)
 {
-    const char *to = u->forward ? cli_forward_get_address(u->forward) : NULL;
-    char ns[254];
-
+    if (cli_route_prepare(&u->route, u->target.url, err) != 0)
+        return -1;
     u->gateway.url = u->target.url;
     u->gateway.token = u->target.token;
-    u->gateway.ca_pem = u->s->ca_file || u->use_system_cas ? NULL : u->target.ca;
-    u->gateway.connect_to = NULL;
-    if (!u->use_port_forward)
-        return 0;
-    if (!to) {
-        cli_forward_close(u->forward);
-        u->forward = NULL;
-        if (u->s->gateway_ns)
-            (void)snprintf(ns, sizeof ns, "%s", u->s->gateway_ns);
-        else
-            cli_find_gateway_namespace(&u->session, u->target.url, ns, sizeof ns);
-        if (cli_forward_open(&u->session, u->s, ns, &u->forward, err) != 0)
-            return -1;
-        to = cli_forward_get_address(u->forward);
-    }
-    u->gateway.connect_to = to;
+    u->gateway.ca_pem = cli_route_choose_ca(&u->route, u->target.ca);
+    u->gateway.connect_to = cli_route_get_address(&u->route);
     return 0;
 }
 
-/*
- * After a certificate error, switch to the system's CAs and return true. An administrator may
- * have given the gateway a publicly trusted certificate.
- */
-static bool fall_back_to_system_cas(struct upload *u, const struct cli_gateway_reply *reply)
+/* Returns true if the failed request should be repeated with another address or other CAs. */
+static bool change_route(struct upload *u, const struct cli_gateway_reply *reply)
 {
-    if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
+    if (reply->status != 0)
         return false;
-    u->use_system_cas = true;
-    return true;
-}
-
-/*
- * After a connection error, switch to a port-forward and return true. The URL may work only
- * inside the cluster.
- */
-static bool fall_back_to_port_forward(struct upload *u, const struct cli_gateway_reply *reply)
-{
-    if (u->use_port_forward || u->s->url || u->has_sent_data || reply->status != 0 ||
-        reply->err.kind != DC_REMOTE)
-        return false;
-    cli_notify(&u->session,
-               "the gateway is not reachable directly; using kubectl port-forward");
-    u->use_port_forward = true;
-    return true;
+    if (reply->err.kind == DC_DENIED)
+        return cli_route_fall_back_to_system_cas(&u->route, u->target.ca);
+    return reply->err.kind == DC_REMOTE && !u->has_sent_data &&
+           cli_route_fall_back_to_port_forward(&u->route);
 }
 
 /* --- One upload attempt --- */
@@ -301,9 +267,7 @@ static enum step attempt_upload(struct upload *u, struct dc_err *err)
         return STEP_AGAIN;
     if (reply.status == 200)
         return put_image(u, &reply, err);
-    return fall_back_to_port_forward(u, &reply) || fall_back_to_system_cas(u, &reply)
-               ? STEP_AGAIN
-               : classify_failure(u, &reply, err);
+    return change_route(u, &reply) ? STEP_AGAIN : classify_failure(u, &reply, err);
 }
 
 static int send_all(struct upload *u, struct dc_err *err)
@@ -456,7 +420,6 @@ static int run_upload(struct upload *u, struct dc_err *err)
     u->target.claim = s->claim;
     u->gateway.ca_file = s->ca_file;
     u->gateway.insecure = s->insecure;
-    u->use_port_forward = s->forward;
     if (prepare_objects(u, err) != 0)
         return -1;
     if (s->dry_run)
@@ -481,17 +444,16 @@ static int run_upload(struct upload *u, struct dc_err *err)
 
 enum copy_exit cli_upload(const struct cli_settings *s)
 {
-    struct upload u = {.s = s, .session.settings = s, .image.fd = -1};
+    struct upload u = {
+        .s = s, .session.settings = s, .route.session = &u.session, .image.fd = -1};
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
-    if (s->forward && s->url) {
-        fprintf(stderr, "decant upload: --forward cannot be combined with --url\n");
+    if (!cli_route_check_options(s))
         return COPY_EXIT_USAGE;
-    }
     if (run_upload(&u, &err) != 0)
         code = get_exit_code(&u, &err);
-    cli_forward_close(u.forward);
+    cli_route_done(&u.route);
     dc_http_free(u.gateway.http);
     cli_upload_claim_done(&u.target);
     cli_upload_file_close(&u.image);

@@ -23,6 +23,7 @@
 #include "cli/common/pvc_status.h"
 #include "cli/common/stale_failure.h"
 #include "cli/common/wait.h"
+#include "cli/transfer/gateway_route.h"
 #include "kube/credential_refresh.h"
 #include "kube/object.h"
 #include "runtime/names.h"
@@ -315,9 +316,10 @@ static int check_populated(struct cli_upload_claim *a, const json_t *claim, stru
 static enum cli_progress read_url_and_token(struct cli_upload_claim *a, struct dc_buf *state,
                                             struct dc_err *err)
 {
-    a->url = a->settings->url
-                 ? dc_xasprintf("%s/v1/upload/%s/%s", a->settings->url, a->ns, a->upload)
-                 : dc_xstrdup(dc_json_text_or_empty(a->observed, "status.url"));
+    dc_autofree char *path = dc_xasprintf("/v1/upload/%s/%s", a->ns, a->upload);
+
+    a->url = a->settings->url ? cli_route_make_url(a->settings, path)
+                              : dc_xstrdup(dc_json_text_or_empty(a->observed, "status.url"));
     if (read_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err) != 0)
         return CLI_FAILED;
     (void)dc_buf_adds(state, "waiting for the upload token");
