@@ -431,6 +431,16 @@ static bool discard_unfinished_copy(const struct dc_observed *o, struct dc_actio
     return discard_for_user(o, a);
 }
 
+/*
+ * An idle watch of pods takes a second to confirm that it is current, but the events of a
+ * terminating worker pod confirm it at once. The pod of a Block source stays, because it shows
+ * whether the original device or its clone was read.
+ */
+static bool can_drop_worker_early(const struct dc_observed *o)
+{
+    return o->worker.state != DC_WORKER_NONE && !o->worker.deleting && !o->origin.block;
+}
+
 /* This also applies to a fill that has succeeded, since nobody knows when the pod wrote. */
 static bool rule_out_writes(const struct dc_observed *o, struct dc_action *a)
 {
@@ -441,7 +451,8 @@ static bool rule_out_writes(const struct dc_observed *o, struct dc_action *a)
     if (s->writes == DC_WRITES_UNCONFIRMED) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
                     "checking that no pod has written to PVC %s during the copy", s->name);
-        return plan_choose_action(a, DC_ACT_REST);
+        return plan_choose_action(a, can_drop_worker_early(o) ? DC_ACT_DELETE_WORKER
+                                                              : DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                 "starting over, because a pod may have written to PVC %s in namespace %s "

@@ -54,6 +54,9 @@ static void at_paused(struct dc_observed *o)
     READER(NOTHING, NONE);
 }
 
+#define UNCONFIRMED \
+    (o->origin.writes = DC_WRITES_UNCONFIRMED, o->fill.state = DC_FILL_SUCCEEDED)
+
 /* clang-format off */
 #define CASES(X) \
     X(dry_run_comes_first, paused, DRY_RUN_WORKER, Provisioning, "Provisioning", o->worker.needs_dry_run = true) \
@@ -65,8 +68,11 @@ static void at_paused(struct dc_observed *o)
     X(blocked_trial_changes_route, paused, REQUEST_READER, Pending, "StartingOver", BLOCKED(TRIAL); DECLARED) \
     X(unwatched_copy_starts_over, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
     X(unwatched_success_starts_over, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE; o->fill.state = DC_FILL_SUCCEEDED) \
-    X(success_awaits_pods, copying, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED; o->fill.state = DC_FILL_SUCCEEDED) \
-    X(abandoned_copy_awaits_no_pods, copying, REQUEST_READER, Pending, "StartingOver", o->origin.writes = DC_WRITES_UNCONFIRMED; o->fill.state = DC_FILL_SUCCEEDED; o->writer.given_up = true) \
+    X(success_drops_worker, copying, DELETE_WORKER, Filling, "Filling", UNCONFIRMED; o->origin.block = false) \
+    X(success_awaits_pods, copying, REST, Filling, "Filling", UNCONFIRMED; o->origin.block = false; o->worker.deleting = true) \
+    X(success_without_worker_awaits_pods, copying, REST, Filling, "Filling", UNCONFIRMED; o->origin.block = false; WORKER(NONE)) \
+    X(block_success_keeps_worker, copying, REST, Filling, "Filling", UNCONFIRMED; o->origin.block = true) \
+    X(abandoned_copy_awaits_no_pods, copying, REQUEST_READER, Pending, "StartingOver", UNCONFIRMED; o->writer.given_up = true) \
     X(change_of_route_is_completed, paused, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->writer.given_up = true) \
     X(passed_trial_keeps_route, paused, REST, Provisioning, "CloneSourceInUse", READER(TRIAL, READY); DECLARED) \
     X(later_export_gets_trial, paused, REQUEST_READER, Provisioning, "ReaderStarting", FOR_EXPORT) \
