@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 
 #include "base/num.h"
 #include "base/system/required_memory.h"
@@ -346,7 +345,6 @@ static void free_pieces(struct dc_gw_sender *s)
 
 /* --- The upload --- */
 
-#define RETRY_NS         (200 * DC_NS_PER_MS)
 #define AGENT_RESTART_NS (30 * DC_NS_PER_S) /* Long enough for an agent to restart. */
 #define FIND_NS          (8 * DC_NS_PER_S)
 /* Longer than an agent reserves an upload for a disconnected client. */
@@ -362,13 +360,6 @@ bool dc_gw_has_volume_timed_out(const Decant__V1alpha1__UploadState *state, uint
     else if (*since_ns == 0)
         *since_ns = now_ns;
     return *since_ns > 0 && now_ns - *since_ns >= VOLUME_NS;
-}
-
-static void sleep_before_retry(void)
-{
-    const struct timespec ts = {.tv_nsec = RETRY_NS};
-
-    (void)nanosleep(&ts, NULL);
 }
 
 static void set_state(struct dc_gw_sender *s, Decant__V1alpha1__UploadState *state)
@@ -398,7 +389,7 @@ static int find_agent(struct dc_gw_sender *s, uint64_t patience_ns, struct dc_er
         if (!is_transient_error(err) || dc_clock_ns() >= until)
             return -1;
         dc_err_clear(err);
-        sleep_before_retry();
+        dc_gw_locator_pause(&s->locator);
     }
     dc_gw_agent_unref(s->locator.wanted.agents, s->agent);
     s->agent = agent;
@@ -465,7 +456,7 @@ static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_e
     if (!is_transient_error(err))
         return -1;
     dc_err_clear(err);
-    sleep_before_retry();
+    dc_gw_locator_pause(&s->locator);
     if (find_agent(s, AGENT_RESTART_NS, err) != 0)
         return -1;
     if (dc_gw_has_volume_timed_out(s->state, dc_clock_ns(), &s->volume_wait_since_ns))
@@ -617,7 +608,7 @@ static int call_with_retries(struct dc_gw_sender *s, Decant__V1alpha1__PutUpload
         dc_err_clear(err);
         if (lost && find_agent(s, AGENT_RESTART_NS, err) != 0)
             return -1;
-        sleep_before_retry();
+        dc_gw_locator_pause(&s->locator);
     }
     return 0;
 }

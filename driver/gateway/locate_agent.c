@@ -5,14 +5,28 @@
  */
 #include "gateway/locate_agent.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
 
-/* Minimum interval between reads of the Upload while a client waits for its agent. */
-#define STATUS_INTERVAL_NS DC_NS_PER_S
+/*
+ * While a client waits for its agent, the agent is asked and the Upload is read at intervals
+ * that grow with the wait, so that polling adds only this fraction to it.
+ */
+#define POLL_DIVISOR           16u
+#define RETRY_MIN_MS           10u
+#define RETRY_MAX_MS           200u
+#define STATUS_INTERVAL_MIN_MS 50u
+#define STATUS_INTERVAL_MAX_MS 1000u
+
+static uint64_t choose_interval_ms(const struct dc_gw_locator *l, uint64_t least, uint64_t most)
+{
+    return DC_MIN(DC_MAX(l->paused_ms / POLL_DIVISOR, least), most);
+}
 
 void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_upload_ref *wanted)
 {
@@ -80,8 +94,9 @@ int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
                  Decant__V1alpha1__UploadState **ret_state, struct dc_err *err)
 {
     const struct dc_gw_upload_ref *w = &l->wanted;
-    bool due =
-        l->status_read_ns == 0 || dc_clock_ns() - l->status_read_ns >= STATUS_INTERVAL_NS;
+    const uint64_t interval_ns =
+        choose_interval_ms(l, STATUS_INTERVAL_MIN_MS, STATUS_INTERVAL_MAX_MS) * DC_NS_PER_MS;
+    const bool due = l->status_read_ns == 0 || dc_clock_ns() - l->status_read_ns >= interval_ns;
 
     if (l->outdated && due && w->objects && read_upload(l, err) != 0)
         return -1;
@@ -94,4 +109,12 @@ int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
                                      w->upload, w->fill_id, ret, ret_state, err);
     l->outdated = rc != 0;
     return rc;
+}
+
+void dc_gw_locator_pause(struct dc_gw_locator *l)
+{
+    const uint64_t ms = choose_interval_ms(l, RETRY_MIN_MS, RETRY_MAX_MS);
+
+    l->paused_ms += ms;
+    (void)poll(NULL, 0, (int)ms);
 }

@@ -53,6 +53,7 @@ struct dc_gw_locator {
     bool outdated;                  /* The Upload's status must be read again. */
     bool moved;                     /* The fill has moved away from the token's node. */
     uint64_t status_read_ns;
+    uint64_t paused_ms; /* The total of all pauses. */
 };
 
 void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_upload_ref *wanted);
@@ -62,3 +63,5 @@ void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_upload_ref *
  */
 int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
                  Decant__V1alpha1__UploadState **ret_state, struct dc_err *err);
+/* Sleeps before another call to the agent. Pauses begin short, and grow with their total. */
+void dc_gw_locator_pause(struct dc_gw_locator *l);

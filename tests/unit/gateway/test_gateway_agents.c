@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/gateway/test_gateway_agents.c - which agents the gateway connects to. */
+#include <poll.h>
 #include <stdio.h>
 
 #include "base/time/clock.h"
 #include "gateway/agents.h"
+#include "gateway/locate_agent.h"
 #include "gateway/resolve.h"
 #include "lib/test.h"
 
@@ -109,4 +111,53 @@ TEST(a_connection_requires_the_name_of_the_uploads_agent)
     assert_int_equal(find_upload(all, &second, "ns/b"), 1);
     assert_string_equal(required_name, second.agent_name);
     dc_gw_agents_free(all);
+}
+
+/* --- Waiting for an upload's agent --- */
+
+static unsigned status_reads;
+
+__typeof__(poll) __wrap_poll;
+int __wrap_poll(struct pollfd *fds, nfds_t n, int ms)
+{
+    (void)fds, (void)n;
+    now_ns += (uint64_t)ms * DC_NS_PER_MS;
+    return 0;
+}
+
+static int get_upload_without_node(void *arg, enum dc_gw_kind kind, const char *name,
+                                   json_t **ret, struct dc_err *err)
+{
+    (void)arg, (void)kind, (void)name, (void)err;
+    status_reads++;
+    *ret = json_object();
+    return 0;
+}
+
+/* Retries for `ms`, and then until the Upload has been read again. Returns that extra time. */
+static uint64_t wait_for_agent(uint64_t ms)
+{
+    static const struct dc_gw_objects objects = {.get = get_upload_without_node};
+    const struct dc_gw_upload_ref wanted = {
+        .objects = &objects, .upload = "ns/a", .fill_id = ""};
+    const uint64_t ready_ns = now_ns + ms * DC_NS_PER_MS;
+    Decant__V1alpha1__UploadState *state;
+    struct dc_gw_agent *agent;
+    struct dc_gw_locator l;
+
+    dc_gw_locator_init(&l, &wanted);
+    status_reads = 0;
+    do {
+        dc_gw_locator_pause(&l);
+        assert_int_equal(dc_gw_locate(&l, &agent, &state, &(struct dc_err){0}), -1);
+    } while (l.status_read_ns < ready_ns);
+    return (now_ns - ready_ns) / DC_NS_PER_MS;
+}
+
+TEST(a_short_wait_ends_promptly_and_a_long_one_spares_the_api_server)
+{
+    for (uint64_t ms = 100; ms <= 1500; ms += 100)
+        assert_in_range(wait_for_agent(ms), 0, 200);
+    assert_in_range(wait_for_agent(300000), 0, 1200);
+    assert_in_range(status_reads, 1, 360);
 }

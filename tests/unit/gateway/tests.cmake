@@ -29,7 +29,7 @@ decant_test(unit gateway_listener LINK decant_gateway PkgConfig::OPENSSL
 target_link_options(test_gateway_listener PRIVATE -Wl,--wrap=socket)
 set_target_properties(test_gateway_listener PROPERTIES BUILD_RPATH "$ORIGIN/../lib/decant")
 decant_test(unit gateway_agents LINK decant_gateway)
-foreach(call dc_clock_ns getaddrinfo dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start)
+foreach(call dc_clock_ns getaddrinfo dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start poll)
     target_link_options(test_gateway_agents PRIVATE -Wl,--wrap=${call})
 endforeach()
 decant_test(unit tus_options LINK decant_gateway PkgConfig::OPENSSL)
