@@ -477,18 +477,20 @@ static unsigned long count_faults(pid_t pid)
 TEST_WITH(download_reuses_its_buffers, begin, end)
 {
     struct stack *s = ((struct exported *)*state)->s;
-    unsigned long agent = 0, gateway = 0;
+    enum { DOWNLOADS = 20 };
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     skip_as_not_applicable("the sanitizers delay the reuse of freed memory");
 #endif
-    for (int i = 0; i < 3; i++) { /* the first downloads allocate the buffers */
-        agent = count_faults(s->node);
-        gateway = count_faults(s->gateway);
+    for (int i = 0; i < 2; i++) /* The first downloads allocate the buffers. */
         stack_expect(s, HEADERS, FILES "disk.img", 200, "");
-    }
-    assert_true(count_faults(s->node) - agent < IMAGE / 4096);
-    assert_true(count_faults(s->gateway) - gateway < IMAGE / 4096);
+    const unsigned long agent = count_faults(s->node), gateway = count_faults(s->gateway);
+
+    /* Take the mean, because a download may be the first to use another thread's heap. */
+    for (int i = 0; i < DOWNLOADS; i++)
+        stack_expect(s, HEADERS, FILES "disk.img", 200, "");
+    assert_in_range((count_faults(s->node) - agent) / DOWNLOADS, 0, IMAGE / 4096 - 1);
+    assert_in_range((count_faults(s->gateway) - gateway) / DOWNLOADS, 0, IMAGE / 4096 - 1);
 }
 
 ADD_TEST(cmocka_unit_test(stack_gateways_end));
