@@ -172,9 +172,11 @@ static void print_copy_text(const struct copy_result *r)
         printf("  journal %s were kept from an earlier run\n", dc_size_text(p->resumed, data));
     if (p->note[0])
         copy_print_line(stdout, "  note    %s", p->note);
-    printf("  target  %s data, %s zeros\n"
+    /* The journal does not record which of the kept bytes are zeros. */
+    printf("  target  %s data, %s zeros%s\n"
            "  time    %.2f s, %s/s\n",
-           dc_size_text(b.data, data), dc_size_text(b.zero, zero), r->seconds,
+           dc_size_text(now - DC_MIN(b.zero, now), data), dc_size_text(b.zero, zero),
+           p->resumed > 0 ? " in this run" : "", r->seconds,
            dc_size_text((uint64_t)per_s, rate));
 }
 
