@@ -2,7 +2,6 @@
 /* format/image_any_order.c - looks up the disk offsets of file data as it arrives. */
 #include "format/image_any_order.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -92,13 +91,8 @@ static enum dc_pull pull_upstream(struct any_order_read *f, const struct dc_span
     struct dc_span piece = {.buf = span->buf, .cap = f->options.span_bytes};
     const enum dc_pull got = dc_stage_pull(f->st.up, &piece, err);
 
-    if (got == DC_PULL_END) {
-        (void)dc_fail(err, DC_CHANGED, 0,
-                      "the %s image ended before byte %" PRIu64
-                      " of its file; its earlier size was %" PRIu64,
-                      f->map->head.format->name, f->order.pos_end, f->map->file_bytes);
-        return DC_PULL_FAIL;
-    }
+    if (got == DC_PULL_END)
+        return read_order_fail_truncated(&f->order, err);
     if (got != DC_PULL_SPAN)
         return got;
     if (piece.kind == DC_SPAN_ZERO)

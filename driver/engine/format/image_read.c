@@ -93,22 +93,6 @@ struct image_read {
 enum { OWN_BYTES = 128 * 1024 };
 
 /* Reports an early end of file: DC_CORRUPT if the size was unknown, otherwise DC_CHANGED. */
-static enum dc_pull fail_truncated(const struct image_read *f, struct dc_err *err)
-{
-    if (f->map->file_bytes == UINT64_MAX)
-        (void)dc_fail(
-            err, DC_CORRUPT, 0,
-            "the %s image ends at byte %" PRIu64
-            " of its file, but its table refers to data after that; fetch the image again",
-            f->map->head.format->name, f->order.pos);
-    else
-        (void)dc_fail(err, DC_CHANGED, 0,
-                      "the %s image ended before byte %" PRIu64
-                      " of its file; its earlier size was %" PRIu64,
-                      f->map->head.format->name, f->order.pos, f->map->file_bytes);
-    return DC_PULL_FAIL;
-}
-
 /* Returns DC_PULL_WAIT to the caller. Set `wake` if nothing else would wake it. */
 static enum dc_pull image_wait(struct image_read *f, struct pull_context *t, bool wake)
 {
@@ -383,7 +367,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct pull_context *t
         return DC_PULL_FAIL;
     }
     if (s->len != l.len && l.kind != REQUEST_IDLE)
-        return fail_truncated(f, err);
+        return read_order_fail_truncated(&f->order, err);
     if (l.kind == REQUEST_GAP || l.kind == REQUEST_IDLE) {
         return_buffer(f, t, l.whole);
         return DC_PULL_END;
@@ -430,7 +414,7 @@ static enum dc_pull image_direct_step(struct image_read *f, struct pull_context 
     if (got == DC_PULL_FAIL)
         return got;
     if (f->data_requests > 0 || l.kind != REQUEST_IDLE)
-        return fail_truncated(f, err);
+        return read_order_fail_truncated(&f->order, err);
     f->ended = true;
     return DC_PULL_END;
 }
@@ -499,7 +483,7 @@ static enum dc_pull skip_gap(struct image_read *f, struct pull_context *t,
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return fail_truncated(f, err);
+        return read_order_fail_truncated(&f->order, err);
     if (got != DC_PULL_SPAN)
         return got;
     read_order_advance(&f->order, p, s.len);
@@ -517,7 +501,7 @@ static enum dc_pull read_data_blocks(struct image_read *f, struct pull_context *
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return fail_truncated(f, err);
+        return read_order_fail_truncated(&f->order, err);
     if (got != DC_PULL_SPAN)
         return got;
     assert(s.len <= s.cap); /* Without `whole_holes`, a hole fits the buffer. */
@@ -553,7 +537,7 @@ static enum dc_pull read_task_input(struct image_read *f, struct dc_err *err)
         enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
         if (got == DC_PULL_END)
-            return fail_truncated(f, err);
+            return read_order_fail_truncated(&f->order, err);
         if (got != DC_PULL_SPAN)
             return got;
         if (s.kind == DC_SPAN_ZERO)

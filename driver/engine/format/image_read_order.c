@@ -2,7 +2,10 @@
 /* format/image_read_order.c - groups a map's runs into ranges to request and pieces to read. */
 #include "format/image_read.h"
 
+#include <inttypes.h>
+
 #include "base/num.h"
+#include "format/image_format.h"
 
 /* Compressed clusters at most this far apart can share a batch. */
 enum { PACKED_GAP = 4096 };
@@ -178,4 +181,20 @@ bool read_order_is_sequential(const struct dc_image_map *map)
         pos = DC_MAX(pos, end);
     }
     return true;
+}
+
+enum dc_pull read_order_fail_truncated(const struct read_order *r, struct dc_err *err)
+{
+    if (r->map->file_bytes == UINT64_MAX)
+        (void)dc_fail(
+            err, DC_CORRUPT, 0,
+            "the %s image ends at byte %" PRIu64
+            " of its file, but its table refers to data after that; fetch the image again",
+            r->map->head.format->name, r->pos);
+    else
+        (void)dc_fail(err, DC_CHANGED, 0,
+                      "the %s image ended before byte %" PRIu64
+                      " of its file; its earlier size was %" PRIu64,
+                      r->map->head.format->name, r->pos, r->map->file_bytes);
+    return DC_PULL_FAIL;
 }

@@ -644,7 +644,7 @@ static bool prefers_standby(const struct source_http *s)
     if (!s->src.info.seekable || s->got <= s->head_cache.len)
         return true;
     if (can_start_over(s))
-        return s->got <= s->src.head_cache_bytes / 4 * 3;
+        return s->got <= http_head_cache_get_reach(s->src.head_cache_bytes);
     return (s->has_sought && gap <= READ_THROUGH) || dc_clock_ms() < s->refused_until_ms;
 }
 

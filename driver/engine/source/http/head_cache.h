@@ -23,4 +23,12 @@ struct http_head_cache {
  */
 void http_head_cache_add(struct http_head_cache *cache, size_t most, uint64_t off,
                          const char *data, size_t len);
+/*
+ * Returns the offset up to which a seek continues the standby response, which extends a cache
+ * of `most` bytes, instead of requesting a range.
+ */
+static inline uint64_t http_head_cache_get_reach(size_t most)
+{
+    return most / 4 * 3;
+}
 void http_head_cache_done(struct http_head_cache *cache);

@@ -110,7 +110,7 @@ void http_prefetch_add(struct source_http *s, uint64_t off, uint64_t len)
 
     if (!parallel || !s->src.info.seekable || s->latency_ms <= DISTANT_MS ||
         len > RANGE_MAX_BYTES || off >= s->total || len > s->total - off ||
-        off + len <= s->src.head_cache_bytes / 4 * 3 || find_range(s, off))
+        off + len <= http_head_cache_get_reach(s->src.head_cache_bytes) || find_range(s, off))
         return;
     for (unsigned i = 0;
          i < PREFETCH_RANGES && i + OTHER_CONNECTIONS < parallel->max_connections; i++) {
