@@ -41,17 +41,19 @@ enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
     char uid[DC_UID_SIZE];
-    bool import; /* The entry belongs to an Import instead of a PVC. */
+    bool import : 1;           /* The entry belongs to an Import instead of a PVC. */
+    bool awaits_scheduler : 1; /* `yield_ms` is the start of the wait for a selected node. */
+    bool needs_worker_pod : 1; /* Direct mode has failed, so a worker pod must write. */
+    bool avoids_agents : 1; /* An agent has refused a probe or a fill, for lack of a sandbox. */
+    bool awaits_zone : 1;   /* The PV is in a zone that has no ready node. */
+    bool needs_idle_source : 1; /* The source may be cloned only while nothing writes to it. */
+    bool skips_journal : 1; /* A worker pod found the source mounted without journal replay. */
     /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
-    bool needs_probe_pod;
+    bool needs_probe_pod : 1;
     /* The last probe that was started may download the source, to count its files. */
-    bool is_counting_files;
-    bool awaits_scheduler;  /* `yield_ms` is the start of the wait for a selected node. */
-    bool needs_worker_pod;  /* Direct mode has failed, so a worker pod must write the volume. */
-    bool avoids_agents;     /* An agent has refused a probe or a fill, for lack of a sandbox. */
-    bool awaits_zone;       /* The PV is in a zone that has no ready node. */
-    bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
-    bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
+    bool is_counting_files : 1;
+    enum dc_probe_turn probe_turn : 2;
+    uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     /* Why no reader pod can run, if the copy keeps its schedule's earlier route. Else NULL. */
     char *kept_route;
     char *ns, *name; /* NULL until the PVC or Import has been observed. */
@@ -65,8 +67,6 @@ struct dc_entry {
     struct dc_last_action last;
 
     struct dc_probe_findings probe;
-    enum dc_probe_turn probe_turn;
-    uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     /* A hash of the source's namespace, by which probe slots are shared. */
     uint64_t tenant_hash;
     TAILQ_ENTRY(dc_entry) probe_link;
