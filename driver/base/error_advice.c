@@ -54,6 +54,11 @@ static const char *const remedies[DC_PROBLEM_COUNT][DC_INTERFACE_COUNT] = {
             [DC_FOR_UPLOAD] =
                 "To store it as a file, use kubectl decant upload with --content files",
         },
+    [DC_PROBLEM_ORDINARY_IMAGE] =
+        {
+            [DC_FOR_LOCAL_COMMAND] = "To copy the files of this one, set --content files",
+            [DC_FOR_IMPORT_COMMAND] = "To import the files of this one, set --content files",
+        },
     [DC_PROBLEM_DEVICE_NODES] =
         {
             [DC_FOR_LOCAL_COMMAND] = "To create such entries, set --device-nodes",

@@ -16,6 +16,7 @@
     X(CHECKSUM, "WrongChecksum")               \
     X(ARCHIVE, "ArchiveOfFiles")               \
     X(ORDINARY_FILE, "OrdinaryFile")           \
+    X(ORDINARY_IMAGE, "OrdinaryImage")         \
     X(DEVICE_NODES, "DeviceNodes")             \
     X(DISK, "BackupOfDisk")                    \
     X(FILES, "BackupOfFiles")                  \

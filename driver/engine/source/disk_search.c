@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
 
@@ -170,10 +171,12 @@ int dc_disk_search_end(const struct dc_disk_search *s, const char *image, struct
     if (s->wanted && s->wanted[0])
         return dc_fail(err, DC_NOT_FOUND, 0, "the image %s has no file %s%s", image,
                        s->wanted[0] == '/' ? "" : "/" DIRECTORY "/", s->wanted);
-    return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the image %s has no disk: expected one file below /" DIRECTORY
-                   "/, as in a containerDisk; use another image",
-                   image);
+    return dc_with_problem(
+        err, ORDINARY_IMAGE,
+        dc_fail(err, DC_UNSUPPORTED, 0,
+                "the image %s has no disk: expected one file below /" DIRECTORY
+                "/, as in a containerDisk; use another image",
+                image));
 }
 
 void dc_disk_search_done(struct dc_disk_search *s)
