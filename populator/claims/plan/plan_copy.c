@@ -456,7 +456,7 @@ static bool rule_out_writes(const struct dc_observed *o, struct dc_action *a)
     }
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                 "starting over, because a pod may have written to PVC %s in namespace %s "
-                "during the copy, for example while the controller was not running",
+                "during the copy: one has mounted it, or the controller has restarted",
                 s->name, s->ns);
     a->gives_up = true;
     return plan_discard(o, a);
