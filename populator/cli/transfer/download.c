@@ -189,7 +189,7 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
         return STEP_FAILED;
     }
     if (why.kind == DC_DENIED) {
-        if (cli_route_fall_back_to_system_cas(&d->route, d->export.ca))
+        if (cli_route_fall_back_to_system_cas(&d->route, d->export.ca, &why))
             return STEP_AGAIN;
         *err = why;
         dc_err_advise(err, DC_FOR_LOCAL_COMMAND);

@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "base/time/clock.h"
 #include "base/volume/extents.h"
 #include "decant/cleanup.h"
 
@@ -23,12 +24,15 @@
  * are being written; the next status request shows which.
  */
 #define STALL_S 60
+/* The interval at which a PUT without progress calls `cli_put.stalled`. */
+#define STALL_CHECK_MS 2000
 
 struct exchange {
     struct cli_gateway *gateway;
     const struct cli_put *put;
     struct cli_extent_reader *extents; /* NULL for a plain body. */
     uint64_t at;
+    uint64_t quiet_since_ms; /* When data was last sent, or a stall was last reported. */
     struct dc_buf body;
     bool finished;
     struct cli_gateway_reply *reply;
@@ -83,6 +87,7 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 
     if (n > 0)
         v->at = v->extents ? cli_extent_reader_get_offset(v->extents) : v->at + (uint64_t)n;
+    v->quiet_since_ms = dc_clock_ms();
     v->put->sent(v->put->arg, v->at);
     return n;
 }
@@ -98,6 +103,14 @@ static void on_done(void *arg, int status, const struct dc_err *err)
         cli_gateway_reply_parse(v->body.data ? v->body.data : "", v->body.len, v->reply);
 }
 
+static void report_stall(struct exchange *v, struct dc_err *err)
+{
+    if (!v->put || v->finished || dc_clock_ms() - v->quiet_since_ms < STALL_CHECK_MS)
+        return;
+    v->put->stalled(v->put->arg, err);
+    v->quiet_since_ms = dc_clock_ms();
+}
+
 static int run_request(struct exchange *v, const struct dc_http_spec *spec, struct dc_err *err)
 {
     const struct dc_http_events events = {
@@ -109,8 +122,10 @@ static int run_request(struct exchange *v, const struct dc_http_spec *spec, stru
     v->body = DC_BUF(RESPONSE_MAX);
     if (dc_http_start(v->gateway->http, spec, &events, &req, err) != 0)
         return -1;
+    v->quiet_since_ms = dc_clock_ms();
     while (!v->finished && !s->interrupted && err->kind == DC_OK)
-        (void)dc_loop_step(s->loop, -1, err);
+        if (dc_loop_step(s->loop, STALL_CHECK_MS, err) == 0)
+            report_stall(v, err);
     if (!v->finished)
         dc_http_cancel(req);
     dc_buf_free(&v->body);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/system/required_memory.h"
 #include "cli/common/find_installation.h"
 #include "cli/common/wait.h"
@@ -65,9 +66,10 @@ bool cli_route_fall_back_to_port_forward(struct cli_gateway_route *r)
     return true;
 }
 
-bool cli_route_fall_back_to_system_cas(struct cli_gateway_route *r, const char *cluster_ca)
+bool cli_route_fall_back_to_system_cas(struct cli_gateway_route *r, const char *cluster_ca,
+                                       const struct dc_err *why)
 {
-    if (!cli_route_choose_ca(r, cluster_ca))
+    if (dc_err_problem(why) != DC_PROBLEM_UNTRUSTED_CA || !cli_route_choose_ca(r, cluster_ca))
         return false;
     r->uses_system_cas = true;
     return true;

@@ -37,9 +37,10 @@ const char *cli_route_choose_ca(const struct cli_gateway_route *r, const char *c
  */
 bool cli_route_fall_back_to_port_forward(struct cli_gateway_route *r);
 /*
- * Switches to the system's CAs after a certificate error, because an administrator may have
- * given the gateway a publicly trusted certificate. Returns false unless `cluster_ca` is used.
+ * Switches to the system's CAs, because an administrator may have given the gateway a publicly
+ * trusted certificate. Returns false unless `why` reports that `cluster_ca` has not signed it.
  */
-bool cli_route_fall_back_to_system_cas(struct cli_gateway_route *r, const char *cluster_ca);
+bool cli_route_fall_back_to_system_cas(struct cli_gateway_route *r, const char *cluster_ca,
+                                       const struct dc_err *why);
 
 void cli_route_done(struct cli_gateway_route *r);

@@ -103,7 +103,7 @@ static bool change_route(struct upload *u, const struct cli_gateway_reply *reply
     if (reply->status != 0)
         return false;
     if (reply->err.kind == DC_DENIED)
-        return cli_route_fall_back_to_system_cas(&u->route, u->target.ca);
+        return cli_route_fall_back_to_system_cas(&u->route, u->target.ca, &reply->err);
     return reply->err.kind == DC_REMOTE && !u->has_sent_data &&
            cli_route_fall_back_to_port_forward(&u->route);
 }
@@ -151,6 +151,14 @@ static void on_sent(void *arg, uint64_t upto)
     show_progress(u);
 }
 
+/* The gateway waits long for a lost agent, and cannot tell that from a deleted PVC. */
+static void on_stalled(void *arg, struct dc_err *err)
+{
+    struct upload *u = arg;
+
+    (void)cli_upload_blame_deleted_claim(&u->target, err);
+}
+
 /*
  * Return the offset to resume at, or 0 unless the data received so far is known to come from
  * this file.
@@ -192,6 +200,7 @@ static enum step put_image(struct upload *u, const struct cli_gateway_reply *ask
                         .from = get_resume_offset(u, asked),
                         .as_extents = asked->accepts_extents && !u->extents_refused,
                         .sent = on_sent,
+                        .stalled = on_stalled,
                         .arg = u};
     struct cli_gateway_reply reply;
 

@@ -192,6 +192,8 @@ struct cli_put {
      * Progress callback, with the offset up to which data has been passed to the HTTP client.
      */
     void (*sent)(void *arg, uint64_t upto);
+    /* Called every few seconds while no data is sent. Setting `err` aborts the request. */
+    void (*stalled)(void *arg, struct dc_err *err);
     void *arg;
 };
 /*
