@@ -105,7 +105,8 @@ static void on_done(void *arg, int status, const struct dc_err *err)
 
 static void report_stall(struct exchange *v, struct dc_err *err)
 {
-    if (!v->put || v->finished || dc_clock_ms() - v->quiet_since_ms < STALL_CHECK_MS)
+    if (!v->put || !v->put->stalled || v->finished ||
+        dc_clock_ms() - v->quiet_since_ms < STALL_CHECK_MS)
         return;
     v->put->stalled(v->put->arg, err);
     v->quiet_since_ms = dc_clock_ms();

@@ -192,7 +192,7 @@ struct cli_put {
      * Progress callback, with the offset up to which data has been passed to the HTTP client.
      */
     void (*sent)(void *arg, uint64_t upto);
-    /* Called every few seconds while no data is sent. Setting `err` aborts the request. */
+    /* Optional. Called every few seconds while no data is sent. Setting `err` aborts. */
     void (*stalled)(void *arg, struct dc_err *err);
     void *arg;
 };
