@@ -92,7 +92,7 @@ static enum dc_pull pull_upstream(struct any_order_read *f, const struct dc_span
     const enum dc_pull got = dc_stage_pull(f->st.up, &piece, err);
 
     if (got == DC_PULL_END)
-        return read_order_fail_truncated(&f->order, err);
+        return read_order_fail_truncated(&f->order, f->order.pos_end, err);
     if (got != DC_PULL_SPAN)
         return got;
     if (piece.kind == DC_SPAN_ZERO)

@@ -92,7 +92,6 @@ struct image_read {
 
 enum { OWN_BYTES = 128 * 1024 };
 
-/* Reports an early end of file: DC_CORRUPT if the size was unknown, otherwise DC_CHANGED. */
 /* Returns DC_PULL_WAIT to the caller. Set `wake` if nothing else would wake it. */
 static enum dc_pull image_wait(struct image_read *f, struct pull_context *t, bool wake)
 {
@@ -367,7 +366,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct pull_context *t
         return DC_PULL_FAIL;
     }
     if (s->len != l.len && l.kind != REQUEST_IDLE)
-        return read_order_fail_truncated(&f->order, err);
+        return read_order_fail_truncated(&f->order, f->order.pos, err);
     if (l.kind == REQUEST_GAP || l.kind == REQUEST_IDLE) {
         return_buffer(f, t, l.whole);
         return DC_PULL_END;
@@ -414,7 +413,7 @@ static enum dc_pull image_direct_step(struct image_read *f, struct pull_context 
     if (got == DC_PULL_FAIL)
         return got;
     if (f->data_requests > 0 || l.kind != REQUEST_IDLE)
-        return read_order_fail_truncated(&f->order, err);
+        return read_order_fail_truncated(&f->order, f->order.pos, err);
     f->ended = true;
     return DC_PULL_END;
 }
@@ -483,7 +482,7 @@ static enum dc_pull skip_gap(struct image_read *f, struct pull_context *t,
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return read_order_fail_truncated(&f->order, err);
+        return read_order_fail_truncated(&f->order, f->order.pos, err);
     if (got != DC_PULL_SPAN)
         return got;
     read_order_advance(&f->order, p, s.len);
@@ -501,7 +500,7 @@ static enum dc_pull read_data_blocks(struct image_read *f, struct pull_context *
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return read_order_fail_truncated(&f->order, err);
+        return read_order_fail_truncated(&f->order, f->order.pos, err);
     if (got != DC_PULL_SPAN)
         return got;
     assert(s.len <= s.cap); /* Without `whole_holes`, a hole fits the buffer. */
@@ -537,7 +536,7 @@ static enum dc_pull read_task_input(struct image_read *f, struct dc_err *err)
         enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
         if (got == DC_PULL_END)
-            return read_order_fail_truncated(&f->order, err);
+            return read_order_fail_truncated(&f->order, f->order.pos, err);
         if (got != DC_PULL_SPAN)
             return got;
         if (s.kind == DC_SPAN_ZERO)

@@ -57,8 +57,12 @@ bool read_order_peek_piece(const struct read_order *r, const struct image_limits
 void read_order_advance(struct read_order *r, const struct image_piece *piece, uint64_t len);
 /* Returns the map's run of zeros with the index `*next`, or false after the last one. */
 bool read_order_take_zeros(const struct dc_image_map *map, size_t *next, struct dc_span *ret);
-/* Reports that the file has ended within the current window. Returns DC_PULL_FAIL. */
-enum dc_pull read_order_fail_truncated(const struct read_order *r, struct dc_err *err);
+/*
+ * Reports that the file ends at or before `off`: DC_CORRUPT if its size was unknown, otherwise
+ * DC_CHANGED. Returns DC_PULL_FAIL.
+ */
+enum dc_pull read_order_fail_truncated(const struct read_order *r, uint64_t off,
+                                       struct dc_err *err);
 /* Returns true if one sequential pass over the file can read the whole map. */
 bool read_order_is_sequential(const struct dc_image_map *map);
 

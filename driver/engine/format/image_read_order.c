@@ -183,18 +183,19 @@ bool read_order_is_sequential(const struct dc_image_map *map)
     return true;
 }
 
-enum dc_pull read_order_fail_truncated(const struct read_order *r, struct dc_err *err)
+enum dc_pull read_order_fail_truncated(const struct read_order *r, uint64_t off,
+                                       struct dc_err *err)
 {
     if (r->map->file_bytes == UINT64_MAX)
         (void)dc_fail(
             err, DC_CORRUPT, 0,
             "the %s image ends at byte %" PRIu64
             " of its file, but its table refers to data after that; fetch the image again",
-            r->map->head.format->name, r->pos);
+            r->map->head.format->name, off);
     else
         (void)dc_fail(err, DC_CHANGED, 0,
                       "the %s image ended before byte %" PRIu64
                       " of its file; its earlier size was %" PRIu64,
-                      r->map->head.format->name, r->pos, r->map->file_bytes);
+                      r->map->head.format->name, off, r->map->file_bytes);
     return DC_PULL_FAIL;
 }
