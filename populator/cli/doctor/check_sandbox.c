@@ -10,7 +10,7 @@
 #include "base/num.h"
 
 #define TOPIC "parsers"
-#define PAGE  "deploy/docs/concepts/confinement.md"
+#define PAGE  "deploy/docs/reference/sandbox.md"
 
 static bool is_ready_agent(const json_t *pod)
 {

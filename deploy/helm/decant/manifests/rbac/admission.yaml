@@ -5,7 +5,7 @@
 # (bootstrap.kubernetes.io/token), change what Helm applies next, or mount a node's disk (a PersistentVolume
 # with a hostPath).
 #
-# Admission cannot limit reading: see deploy/docs/reference/threat-model.md.
+# Admission cannot limit reading: see deploy/docs/concepts/security.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
