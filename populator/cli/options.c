@@ -285,7 +285,8 @@ OPTION(storage_class, storage_class, STRING, "storage-class", "CLASS",
        "cluster's default.");
 OPTION(volume_mode, volume_mode, CHOICE, "volume-mode", "auto|block|filesystem",
        "volumeMode of the new PVC. auto selects filesystem for files and for storage without "
-       "CSI, and block for disk images. Default: auto.");
+       "CSI, and otherwise block for disk images, or the source's mode for a clone. "
+       "Default: auto.");
 OPTION(access_mode, access_mode, CHOICE, "access-mode",
        "ReadWriteOnce|ReadWriteMany|ReadOnlyMany|ReadWriteOncePod",
        "Access mode of the new PVC. Default: ReadWriteOnce.");

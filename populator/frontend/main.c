@@ -76,7 +76,7 @@ static enum dc_opts_result parse_options(struct gateway_settings *s, int argc, c
 {
     struct dc_opt opts[DC_LEN(options)] = {0};
     const struct dc_program program = {
-        .name = "decant-gateway", .summary = "forwards uploads to the agents", .opts = opts};
+        .name = "decant-gateway", .summary = "forwards uploads and downloads", .opts = opts};
 
     dc_opts_append(opts, DC_LEN(opts), options, s);
     return dc_opts_parse(&program, argc, argv);

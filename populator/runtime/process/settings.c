@@ -56,8 +56,8 @@ static const struct dc_opt options[] = {
     OPTION(config.tls_dir, STRING, "tls-dir", "DIR",
            "Directory with your own ca.crt, tls.crt and tls.key for the calls to the agents, "
            "read again when they change. Without it, the controller creates and renews all "
-           "certificates, in the Secrets decant-ca, decant-controller-tls and "
-           "decant-node-tls of --namespace. Default: none."),
+           "certificates, in the Secrets decant-ca and decant-*-tls of --namespace. "
+           "Default: none."),
     OPTION(certificate_life, STRING, "certificate-life", "TIME",
            "Lifetime of the certificates that the controller creates, such as 12h or 90d. "
            "They are renewed after two thirds of it. Default: 90d."),
@@ -81,7 +81,7 @@ static const struct dc_opt options[] = {
            "later version stay unchanged. May be repeated. Default: none."),
     OPTION(config.upload_url, STRING, "upload-url", "URL",
            "URL at which clients reach decant-gateway, such as https://upload.example.org. "
-           "Uploads cannot be used without it. Default: none."),
+           "Uploads and downloads require it. Default: none."),
     OPTION(config.copy_labels, LIST, "copy-label", "KEY",
            "Label to copy from a PVC to every PVC that Decant creates for it, for drivers "
            "and policies that read labels. May be repeated. Default: none."),
