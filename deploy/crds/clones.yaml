@@ -89,9 +89,9 @@ spec:
                 cache:
                   type: object
                   description: >-
-                    Keeps a copy in a volume that Decant manages, and clones later PVCs from it. Use it only for
-                    a source that does not change, such as a snapshot or a golden image. Set it to {} to enable
-                    the cache.
+                    Keeps a copy in a volume that Decant manages, and clones later PVCs from it. The copy is discarded
+                    when a pod can write to the source, so this suits a snapshot or a golden image. Set it to {} to
+                    enable the cache.
                   properties:
                     spares:
                       type: integer

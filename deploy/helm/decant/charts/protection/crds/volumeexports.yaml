@@ -612,10 +612,13 @@ spec:
                     schedule: &taken
                       type: object
                       description: For internal use. The schedule that took the snapshot.
-                      properties:
+                      properties: &position
                         uid: {type: string, maxLength: 64, description: UID of the schedule.}
                         number: {type: integer, format: int64, description: Sequence number. Later snapshots have higher numbers.}
-                givenUp: *taken
+                givenUp:
+                  type: object
+                  description: For internal use. The latest snapshot whose backup was abandoned, which is not tried again.
+                  properties: *position
                 upgradeExceptions:
                   type: object
                   description: >-
