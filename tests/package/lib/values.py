@@ -37,8 +37,12 @@ def rows(text: str) -> list[tuple[str, str, str]]:
 
 
 def table(text: str) -> str:
+    """A value that several components have, with the same default and description, gets one row."""
+    merged: dict[tuple[str, str, str], list[str]] = {}
+    for name, default, said in rows(text):
+        merged.setdefault((name.partition(".")[2] or name, default, said), []).append(f"`{name}`")
     lines = ["| value | default | |", "| --- | --- | --- |"]
-    lines += [f"| `{name}` | `{default}` | {said} |" for name, default, said in rows(text)]
+    lines += [f"| {', '.join(names)} | `{default}` | {said} |" for (_, default, said), names in merged.items()]
     return "\n".join(lines) + "\n"
 
 
