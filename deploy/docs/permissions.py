@@ -9,7 +9,7 @@ import yaml
 DEPLOY = pathlib.Path(__file__).resolve().parent.parent
 FEATURE = "populator.cdi.kubevirt.io/feature"
 ACCOUNTS = ("decant-controller", "decant-gateway")
-VERBS = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection", "bind", "use"]
+READ_VERBS = ("get", "list", "watch")
 # Each installation adds roles to the one before it.
 INSTALLATIONS = ["Populator only", "Default", "With the catalogue", "With CDI's API", "With vmexport"]
 MANIFESTS = {"rbac/*.yaml": 0, "catalogue/roles/roles.yaml": 2, "cdi/**/roles.yaml": 3, "vmexport/roles.yaml": 4}
@@ -55,44 +55,43 @@ def read_roles() -> list[Role]:
 def count_cluster_wide(roles: list[Role], installation: int, account: str) -> str:
     granted = {(p.group, p.resource, p.verb) for role in roles for p in role.permissions
                if role.subject == account and not role.namespace and role.installation <= installation}
-    return f"{len(granted)} ({sum(verb not in VERBS[:3] for _, _, verb in granted)})"
+    return f"{len(granted)} ({sum(verb not in READ_VERBS for _, _, verb in granted)})"
 
 
 def describe_holder(role: Role) -> str:
     if role.subject:
-        return f"Bound to `{role.subject}` " + ("in that namespace" if role.namespace else "cluster-wide")
-    if role.aggregated_to:
-        return f"Part of the built-in `{role.aggregated_to}` role"
-    return "Not bound until an administrator binds it"
+        return f"`{role.subject}`"
+    return f"The `{role.aggregated_to}` role" if role.aggregated_to else "Nobody"
 
 
-def format_role(role: Role) -> str:
-    rows: dict[tuple[str, str, tuple[str, ...]], set[str]] = {}
-    for p in role.permissions:
-        rows.setdefault((p.group, p.resource, p.names), set()).add(p.verb)
-    lines = [f"\n### `{role.name}`" + (f" in `{role.namespace}`" if role.namespace else ""),
-             f"\n{describe_holder(role)}. Defined in [{role.file}](../../{role.file}).\n",
-             "| API group | Resource | Verbs | Only these names |", "| --- | --- | --- | --- |"]
-    for (group, resource, names), verbs in sorted(rows.items()):
-        cells = [f"`{group}`" if group else "core", f"`{resource}`", ", ".join(sorted(verbs, key=VERBS.index)),
-                 ", ".join(f"`{name}`" for name in names)]
-        lines.append(f"| {' | '.join(cells)} |")
-    return "\n".join(lines) + "\n"
+def get_title(role: Role) -> str:
+    return f"{role.name} in {role.namespace}" if role.namespace else role.name
 
 
-def format_page() -> str:
+def format_role(role: Role, purpose: str) -> str:
+    link = f"[`{role.name}`](../../{role.file})" + (f" in `{role.namespace}`" if role.namespace else "")
+    return f"| {link} | {describe_holder(role)} | {purpose} |\n"
+
+
+def format_page(lines: list[str]) -> str:
+    """lines are those of roles.txt."""
     roles = read_roles()
+    purposes = dict(line.split(" | ") for line in lines)
+    if differing := set(purposes) ^ {get_title(role) for role in roles}:
+        raise SystemExit(f"deploy/docs/roles.txt:1: differs from the manifests; add or remove {', '.join(sorted(differing))}")
     totals = "".join(f"| {title} | {' | '.join(count_cluster_wide(roles, i, account) for account in ACCOUNTS)} |\n"
                      for i, title in enumerate(INSTALLATIONS))
-    sections = "".join(f"\n## {title}\n" + "".join(format_role(role) for role in roles if role.installation == i)
+    sections = "".join(f"\n## {title}\n\n| Role | Granted to | Purpose |\n| --- | --- | --- |\n"
+                       + "".join(format_role(role, purposes[get_title(role)]) for role in roles if role.installation == i)
                        for i, title in enumerate(INSTALLATIONS))
     return f"""
 # RBAC reference
 
-This page lists the roles of each [variant](installation-options.md#variants). The manifests give the
-reason for each rule, and [admission policies](threat-model.md#a-compromised-controller) restrict the
-controller further. Node agents and worker pods have no permissions. The reference CSI driver has
-[its own role](../../csi/rbac.yaml).
+This page lists the roles of each [variant](installation-options.md#variants). Each name links to the
+manifest with the role's rules and their reasons. A role applies cluster-wide unless a namespace is given,
+and a role that is granted to nobody has no effect until an administrator binds it.
+[Admission policies](threat-model.md#a-compromised-controller) restrict the controller further. Node agents
+and worker pods have no permissions. The reference CSI driver has [its own role](../../csi/rbac.yaml).
 
 The following table shows how many cluster-wide permissions each installation grants, counting each
 verb on each resource as one permission. The numbers in parentheses exclude the read-only verbs
