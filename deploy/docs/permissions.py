@@ -90,7 +90,7 @@ def format_page(lines: list[str]) -> str:
 This page lists the roles of each [variant](installation-options.md#variants). Each name links to the
 manifest with the role's rules and their reasons. A role applies cluster-wide unless a namespace is given,
 and a role that is granted to nobody has no effect until an administrator binds it.
-[Admission policies](threat-model.md#a-compromised-controller) restrict the controller further. Node agents
+[Admission policies](../concepts/security.md#a-compromised-controller) restrict the controller further. Node agents
 and worker pods have no permissions. The reference CSI driver has [its own role](../../csi/rbac.yaml).
 
 The following table shows how many cluster-wide permissions each installation grants, counting each
