@@ -43,6 +43,11 @@ spec:
         "that ships with Decant does that for all PVCs: kubectl apply -f deploy/optional/front-classes.yaml " +
         "(Helm: set classesWithoutCsi.rewriteClaims=true)"
       message: the StorageClass has no CSI driver; add -decant to its name
+    # With Decant's selector, the PVC cannot bind to such a PV.
+    - expression: 'variables.wanted != "" || "populator.cdi.kubevirt.io/temporary" in object.spec.?selector.?matchLabels.orValue({})'
+      message: >-
+        with an empty storageClassName, Kubernetes would bind this PVC to an existing PV without its data. Specify a
+        StorageClass, or remove storageClassName to use the default one
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
