@@ -128,6 +128,37 @@ spec:
   policyName: decant-dataimportcrons
   validationActions: [Deny]
 ---
+# The controller copies these settings to the CDIConfig, which every user may read.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-proxy-credentials
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [cdi.kubevirt.io]
+        apiVersions: [v1beta1]
+        operations: [CREATE, UPDATE]
+        resources: [cdis]
+  validations:
+    - expression: >-
+        ["HTTPProxy", "HTTPSProxy"].all(field, !object.?spec.?config.?importProxy[?field].orValue("").contains("@") ||
+        oldObject != null && oldObject.?spec.?config.?importProxy[?field] == object.spec.config.importProxy[?field])
+      message: >-
+        importProxy contains credentials, which every user could read in the CDIConfig. Remove it, and give the node agents
+        and worker pods the variables HTTP_PROXY and HTTPS_PROXY from a Secret
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-proxy-credentials
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  policyName: decant-proxy-credentials
+  validationActions: [Deny]
+---
 # Settings by which earlier releases of CDI deleted complete DataVolumes: they are accepted, have no effect, and whoever
 # writes them gets a warning. So does whoever writes to the CDIConfig.
 apiVersion: admissionregistration.k8s.io/v1

@@ -235,8 +235,7 @@ spec:
                       type: object
                       description: >-
                         Proxies for all Imports. They override the environment variables of agents and worker pods.
-                        Every user of the cluster can read these URLs in the CDIConfig, including any password in
-                        them.
+                        The URLs cannot contain credentials, because every user can read them in the CDIConfig.
                       properties:
                         HTTPProxy: {type: string, maxLength: 2048, description: URL of the proxy for http:// sources.}
                         HTTPSProxy: {type: string, maxLength: 2048, description: URL of the proxy for https:// sources.}
