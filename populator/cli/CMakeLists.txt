@@ -42,7 +42,7 @@ decant_library(cli
         common/stale_failure.c common/storage_warnings.c common/text_output.c common/wait.c
         doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c doctor/check_kubelet_dir.c
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c doctor/check_sandbox.c
-        doctor/check_schedules.c doctor/check_snapshot_controller.c doctor/check_storage.c
+        doctor/check_schedules.c doctor/check_snapshot_controller.c doctor/check_source_policy.c doctor/check_storage.c
         doctor/check_stuck_objects.c doctor/check_views.c doctor/doctor.c doctor/findings.c
         doctor/namespace_user.c doctor/observe_stuck_objects.c doctor/rollout_progress.c doctor/storage_traits.c
         doctor/class_test/changed_blocks.c

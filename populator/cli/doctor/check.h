@@ -185,6 +185,7 @@ void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
 void cli_check_agents(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_rollouts(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_source_policy(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_tls(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f);

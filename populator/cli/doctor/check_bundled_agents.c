@@ -6,9 +6,7 @@
  * that the agents work.
  */
 #include <string.h>
-#include <strings.h>
 
-#include "base/num.h"
 #include "base/text/text.h"
 #include "cli/doctor/check.h"
 #include "kube/object.h"
@@ -93,72 +91,14 @@ static void check_bundle(const struct cli_observation *s, const json_t *driver,
         check_responses(driver, json_object_get(reports, dc_driver_bundle(driver)), ready, f);
 }
 
-/* --- The platform's policy --- */
-
-static bool has_option(const json_t *pod_spec, const char *option)
-{
-    dc_autojson json_t *values = cli_pod_option_values(pod_spec, option);
-
-    return json_array_size(values) > 0;
-}
-
-static bool has_variable(const json_t *pod_spec, const char *name)
-{
-    const json_t *container, *variable;
-    size_t i, k;
-
-    json_array_foreach (dc_json_at(pod_spec, "containers"), i, container)
-        json_array_foreach (dc_json_at(container, "env"), k, variable)
-            if (strcasecmp(dc_json_text_or_empty(variable, "name"), name) == 0)
-                return true;
-    return false;
-}
-
-/* Returns whether Decant's own agents or its worker pods have a setting. */
-static bool is_used_by_platform(const struct cli_observation *s,
-                                bool (*has)(const json_t *pod_spec, const char *name),
-                                const char *name)
-{
-    const json_t *pod;
-    size_t i;
-
-    json_array_foreach (s->list[CLI_PODS].body, i, pod)
-        if (strcmp(dc_text(dc_json_label(pod, "app.kubernetes.io/name")), "decant-node") == 0 &&
-            has(dc_json_at(pod, "spec"), name))
-            return true;
-    return has(dc_json_at(s->object[CLI_WORKER_TEMPLATE].body, "template.spec"), name);
-}
-
-/* The chart derives the controller's settings from the others, but kustomize cannot. */
-static void check_policy(const struct cli_observation *s, struct cli_findings *f)
-{
-    static const struct {
-        bool (*has)(const json_t *pod_spec, const char *name);
-        const char *of_agents, *of_controller;
-    } settings[] = {{has_option, "--deny-address", "--bundle-deny-address"},
-                    {has_variable, "HTTP_PROXY", "BUNDLE_HTTP_PROXY"},
-                    {has_variable, "HTTPS_PROXY", "BUNDLE_HTTPS_PROXY"}};
-    const json_t *controller = dc_json_at(s->object[CLI_DEPLOYMENT].body, "spec.template.spec");
-
-    for (size_t i = 0; controller && i < DC_LEN(settings); i++)
-        if (is_used_by_platform(s, settings[i].has, settings[i].of_agents) &&
-            !settings[i].has(controller, settings[i].of_controller))
-            cli_add_finding(
-                f, CLI_WRONG, TOPIC, PAGE,
-                "%s does not apply to bundled agents, because the controller has no %s",
-                settings[i].of_agents, settings[i].of_controller);
-}
-
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f)
 {
     const json_t *driver;
-    bool has_bundle = false;
     size_t i;
 
     json_array_foreach (s->list[CLI_DRIVERS].body, i, driver) {
         if (!dc_json_annotation(driver, DC_ANNOTATION_BUNDLE))
             continue;
-        has_bundle = true;
         if (!dc_driver_bundle(driver)[0])
             cli_add_finding(f, CLI_WRONG, TOPIC, PAGE,
                             "driver %s: annotation " DC_ANNOTATION_BUNDLE
@@ -167,6 +107,4 @@ void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f)
         else if (cli_check_response(&s->list[CLI_BUNDLE_PODS], TOPIC, "pods of bundles", "", f))
             check_bundle(s, driver, f);
     }
-    if (has_bundle)
-        check_policy(s, f);
 }

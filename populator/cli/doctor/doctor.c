@@ -370,6 +370,7 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_gateways,
         cli_check_agents,
         cli_check_bundles,
+        cli_check_source_policy,
         cli_check_sandboxing,
         cli_check_tls,
         cli_check_drivers,

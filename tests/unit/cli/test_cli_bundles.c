@@ -39,6 +39,7 @@ static void list_findings(struct scene *scene)
     for (size_t i = 0; i < CLI_LISTS; i++)
         s.list[i].body = json_pack("[O*]", objects[i] ? scene_get(scene, objects[i]) : NULL);
     cli_check_bundles(&s, f);
+    cli_check_source_policy(&s, f);
     for (size_t i = 0; i < f->n; i++)
         scene_add(scene, true, "%s", levels[f->item[i].level]);
     cli_findings_done(f);
@@ -46,12 +47,17 @@ static void list_findings(struct scene *scene)
         cli_api_call_done(&s.list[i]);
 }
 
-#define DENIES "agent.spec.containers.0.args=['--deny-address=10.0.0.0/8'] "
-#define PROXY  "template.template.spec.containers.0.env=[{'name':'https_proxy'}] "
+#define AGENT      "agent.spec.containers.0"
+#define WORKER     "template.template.spec.containers.0"
+#define DENY       ".args=['--deny-address=10.0.0.0/8'] "
+#define DENIES     AGENT DENY WORKER DENY
+#define WITH_PROXY ".env=[{'name':'https_proxy'}] "
+#define PROXY      AGENT WITH_PROXY WORKER WITH_PROXY
+#define NO_BUNDLE  "disk.metadata.annotations=null "
 
 static const struct scene_case bundles_that_cannot_work_are_reported[] = {
     {"the agent responds", "", "ok"},
-    {"no driver has a bundle", DENIES "disk.metadata.annotations=null", ""},
+    {"no driver has a bundle", DENIES NO_BUNDLE, ""},
     {"the annotation has no namespace", "disk@" DC_ANNOTATION_BUNDLE "=plugin", "wrong"},
     {"no pod has the label", "plugin.metadata.labels=null", "wrong"},
     {"the pod has no port", "plugin.metadata.annotations=null", "wrong"},
@@ -59,11 +65,16 @@ static const struct scene_case bundles_that_cannot_work_are_reported[] = {
     {"the controller has not checked yet", "lease.kind=null", "note"},
     {"the agent has no version", "lease." REPORT("{'responding':1,'versions':['']}"),
      "ok note"},
-    {"only Decant's agents deny addresses", DENIES, "ok wrong"},
+    {"only Decant's pods deny addresses", DENIES, "ok wrong"},
     {"bundles deny them too", DENIES CONTAINER ".args=['--bundle-deny-address=10.0.0.0/8']",
      "ok"},
-    {"only worker pods have a proxy", PROXY, "ok wrong"},
+    {"only Decant's pods have a proxy", PROXY, "ok wrong"},
     {"bundles have it too", PROXY CONTAINER ".env=[{'name':'BUNDLE_HTTPS_PROXY'}]", "ok"},
+    {"worker pods lack the agents' rule", NO_BUNDLE AGENT DENY, "wrong"},
+    {"agents lack the worker pods' rule", NO_BUNDLE WORKER DENY, "wrong"},
+    {"agents lack the proxy", NO_BUNDLE WORKER WITH_PROXY, "wrong"},
+    {"there are no worker pods", NO_BUNDLE AGENT DENY "template.kind=null", ""},
+    {"there are no agents", WORKER DENY "agent.metadata.labels=null", "ok wrong"},
 };
 
 SCENE_TEST(bundles_that_cannot_work_are_reported, BASE, list_findings);

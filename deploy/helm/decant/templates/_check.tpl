@@ -19,6 +19,11 @@ it; so unknown values there are refused only where nobody else could want them.
 {{- if eq .Release.Namespace .Values.volumesNamespace -}}
   {{- fail "volumesNamespace is the release's namespace: half-written volumes want one of their own" -}}
 {{- end -}}
+{{- range $key := list "http_proxy" "https_proxy" -}}
+  {{- if contains "@" (get $.Values $key) -}}
+    {{- fail (printf "%s contains credentials, which everyone who may view pods could read. Load %s from a Secret, with node.extraEnv and worker.extraEnv" $key (upper $key)) -}}
+  {{- end -}}
+{{- end -}}
 {{- $service := .Values.gateway.service -}}
 {{- if eq $service.type "ClusterIP" -}}
   {{- range $key := list "nodePort" "externalTrafficPolicy" -}}

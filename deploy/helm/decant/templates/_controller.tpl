@@ -4,7 +4,9 @@ passes them on to the agents that CSI drivers bundle.
 */}}
 {{- define "decant.controller" -}}
 {{- $part := include "decant.policySource" . -}}
-{{- $args := include "decant.bundleArguments" (get .Values $part) | fromJsonArray -}}
+{{- $source := deepCopy (get .Values $part) -}}
+{{- include "decant.shareAddressRules" (dict "values" $source "other" .Values.worker) -}}
+{{- $args := include "decant.bundleArguments" $source | fromJsonArray -}}
 {{- $env := include "decant.bundleEnvironment" (dict "root" . "part" $part "args" $args) | fromJsonArray -}}
 {{- $values := deepCopy .Values.controller -}}
 {{- $own := list -}}
@@ -28,13 +30,8 @@ passes them on to the agents that CSI drivers bundle.
 {{/* decant.bundleArguments: the controller's options for the address rules in the values of node or worker, in JSON. */}}
 {{- define "decant.bundleArguments" -}}
 {{- $args := list -}}
-{{- $previous := "" -}}
-{{- range .extraArgs -}}
-  {{- $option := hasPrefix "--" . | ternary . (printf "%s=%s" $previous .) -}}
-  {{- if regexMatch "^--(deny|allow)-address=" $option -}}
-    {{- $args = append $args (printf "--bundle-%s" (trimPrefix "--" $option) | replace "$(" "$(BUNDLE_") -}}
-  {{- end -}}
-  {{- $previous = . -}}
+{{- range include "decant.addressRules" . | fromJsonArray -}}
+  {{- $args = append $args (printf "--bundle-%s" (trimPrefix "--" .) | replace "$(" "$(BUNDLE_") -}}
 {{- end -}}
 {{- toJson $args -}}
 {{- end -}}

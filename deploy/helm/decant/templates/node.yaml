@@ -1,4 +1,6 @@
 {{- include "decant.check" . }}
 {{- if .Values.node.enabled }}
-{{ include "decant.workload" (dict "root" . "file" "node/daemonset.yaml" "values" .Values.node "proxies" true) }}
+{{- $values := deepCopy .Values.node }}
+{{- include "decant.shareAddressRules" (dict "values" $values "other" .Values.worker) }}
+{{ include "decant.workload" (dict "root" . "file" "node/daemonset.yaml" "values" $values "proxies" true) }}
 {{- end }}

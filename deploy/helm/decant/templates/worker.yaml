@@ -1,6 +1,7 @@
 {{- include "decant.check" . }}
 {{- if .Values.worker.enabled }}
 {{- $values := deepCopy .Values.worker }}
+{{- include "decant.shareAddressRules" (dict "values" $values "other" .Values.node) }}
 {{- with $values.guardResources }}
 {{- $_ := set $values "podAnnotations" (merge (dict "populator.cdi.kubevirt.io/guard-resources" (toJson .)) ($values.podAnnotations | default dict)) }}
 {{- end }}
