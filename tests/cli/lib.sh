@@ -137,3 +137,14 @@ serve_cluster()
     echo "{current-context: c, contexts: [{name: c, context: {cluster: c, user: c}}], users: [{name: c, user: {}}],
         clusters: [{name: c, cluster: {server: 'http://127.0.0.1:$(<api.port)'}}]}" >kubeconfig
 }
+
+# serve_slow_cluster: like serve_cluster for slow_cluster, which is also a gateway, and creates its certificates.
+serve_slow_cluster()
+{
+    local name
+    for name in cluster ingress; do
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name -days 2 \
+            -addext subjectAltName=IP:127.0.0.1 -keyout $name.key -out $name.pem 2>/dev/null
+    done
+    serve_cluster slow_cluster
+}

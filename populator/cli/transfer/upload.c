@@ -379,6 +379,9 @@ static int open_source_and_session(struct upload *u, struct dc_err *err)
     if (!is_directory && !S_ISFIFO(st.st_mode) &&
         cli_upload_file_open(path, &u->image, err) != 0)
         return -1;
+    /* Writes do not change the mtime of a device, so only a checksum would reveal them. */
+    if (S_ISBLK(st.st_mode) && !u->s->checksum)
+        cli_upload_prevent_resume(&u->image);
     u->code = COPY_EXIT_OK;
     if (cli_session_open(&u->session, u->s, err) != 0)
         return -1;

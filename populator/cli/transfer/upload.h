@@ -35,6 +35,8 @@ struct cli_upload_file {
     struct dc_buf tar_header;
     uint64_t file_size;
     bool is_stream; /* `fd` is a buffered pipe, which has no name or permissions of its own. */
+    struct cli_upload_guard
+        *guard; /* Detects writers. NULL if only this process has the file. */
     /*
      * Fingerprint of the file: its size, its mtime and a hash of its first and last bytes. A
      * later run resumes an upload only if this matches.
@@ -42,7 +44,10 @@ struct cli_upload_file {
     char fingerprint[CLI_UPLOAD_FINGERPRINT_SIZE];
 };
 
-/* Open a non-empty regular file or block device. Both are seekable, which resuming requires. */
+/*
+ * Open a non-empty regular file or block device. Both are seekable, which resuming requires.
+ * This and the next two functions fail with DC_CHANGED for a disk that is in use.
+ */
 int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct dc_err *err);
 /* Present a directory as a tar archive. */
 int cli_upload_open_directory(struct cli_session *s, const char *path,
@@ -57,13 +62,12 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
  * that is NULL.
  */
 int cli_upload_wrap_file(struct cli_upload_file *image, const char *name, struct dc_err *err);
+/* Make the fingerprint unique, if a later run cannot tell whether the data has changed. */
+void cli_upload_prevent_resume(struct cli_upload_file *image);
 /* Close the file. image->fd may be -1. */
 void cli_upload_file_close(struct cli_upload_file *image);
 
-/*
- * Read up to `cap` bytes at `off`. End of file is an error, since it means that the file has
- * shrunk.
- */
+/* Read up to `cap` bytes at `off`. Fails with DC_CHANGED if the file has been written to. */
 ssize_t cli_upload_file_read(const struct cli_upload_file *image, uint64_t off, void *to,
                              size_t cap, struct dc_err *err);
 

@@ -22,10 +22,60 @@
 #include "base/time/clock.h"
 #include "cli/common/wait.h"
 #include "decant/cleanup.h"
+#include "fill/source_hold.h"
 
 #define PART_BYTES (1u << 20)
 /* Number of bytes at each end of the file that go into its fingerprint. */
 #define EDGE_BYTES (64u << 10)
+
+/* --- Writers --- */
+
+struct cli_upload_guard {
+    struct dc_source_hold hold;
+    struct stat opened;
+};
+
+/* Refuse a disk that is in use, and keep writers away. `path` must lead to `opened`. */
+static int take_guard(struct cli_upload_file *i, const char *path, const struct stat *opened,
+                      struct dc_err *err)
+{
+    i->guard = dc_xmalloc(sizeof *i->guard);
+    *i->guard = (struct cli_upload_guard){.opened = *opened};
+    return dc_source_hold_take(&i->guard->hold, path, err);
+}
+
+static void release_guard(struct cli_upload_file *i)
+{
+    if (i->guard)
+        dc_source_hold_release(&i->guard->hold);
+    free(dc_steal(i->guard));
+}
+
+/*
+ * Call this after each read from `fd`, and before its result is sent. A check at the end would
+ * be too late, because the PVC is bound as soon as the last byte has arrived.
+ */
+static int check_unchanged(const struct cli_upload_file *i, int fd, struct dc_err *err)
+{
+    struct stat now;
+
+    if (!i->guard)
+        return 0;
+    const struct stat *opened = &i->guard->opened;
+    if (!S_ISREG(opened->st_mode))
+        return dc_source_hold_renew(&i->guard->hold, err);
+    if (fstat(fd, &now) != 0)
+        return dc_fail(err, DC_REMOTE, errno, "stat %s", i->path);
+    if (now.st_size == opened->st_size && now.st_mtim.tv_sec == opened->st_mtim.tv_sec &&
+        now.st_mtim.tv_nsec == opened->st_mtim.tv_nsec)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%s changed while it was read. Once nothing writes to it, run the command "
+                   "again",
+                   i->path);
+}
+
+/* --- Opening --- */
 
 static int get_file_size(int fd, const struct stat *st, uint64_t *ret, struct dc_err *err)
 {
@@ -79,6 +129,10 @@ int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct d
         cli_upload_file_close(&i);
         return dc_wrap(err, "%s", path);
     }
+    if (take_guard(&i, path, &st, err) != 0) {
+        cli_upload_file_close(&i);
+        return -1;
+    }
     *ret = i;
     return 0;
 }
@@ -92,11 +146,7 @@ static bool is_interrupted(void *arg, struct dc_err *err)
     return err->kind != DC_OK;
 }
 
-/*
- * Give a directory or stream a unique fingerprint. A later run must not resume it, since it
- * cannot tell whether the data has changed.
- */
-static void set_unique_fingerprint(struct cli_upload_file *i)
+void cli_upload_prevent_resume(struct cli_upload_file *i)
 {
     (void)snprintf(i->fingerprint, sizeof i->fingerprint, "once %" PRId64 " %" PRIu64,
                    dc_clock_wall_ms(), dc_clock_ns());
@@ -115,12 +165,15 @@ int cli_upload_open_directory(struct cli_session *s, const char *path,
     char skipped[DC_LEFT_OUT_SIZE];
 
     *ret = (struct cli_upload_file){.path = path, .fd = -1};
+    /* This holds a disk.img. The tar itself detects changes to the files. */
+    if (take_guard(ret, path, &(struct stat){.st_mode = S_IFDIR}, err) != 0)
+        return -1;
     const int rc = dc_tar_file_open(path, NULL, &watch, &ret->directory, err);
     cli_erase_step(s);
     if (rc != 0)
         return dc_wrap(err, "%s", path);
     ret->size = dc_tar_file_size(ret->directory);
-    set_unique_fingerprint(ret);
+    cli_upload_prevent_resume(ret);
     dc_left_out_text(dc_tar_file_left_out(ret->directory), skipped);
     if (skipped[0])
         cli_notify(s, "skipping %s", skipped);
@@ -140,6 +193,8 @@ static int buffer_stream(struct cli_session *s, int from, struct cli_upload_file
             continue;
         if (n < 0)
             return dc_fail(err, DC_REMOTE, errno, "read %s", i->path);
+        if (check_unchanged(i, from, err) != 0)
+            return -1;
         if (n == 0)
             return i->size > 0 ? 0 : dc_fail(err, DC_UNSUPPORTED, 0, "%s is empty", i->path);
         if (dc_all_zero(part, (size_t)n)
@@ -158,8 +213,9 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
     const char *tmp = dc_spill_dir_or_default(NULL);
     dc_autoclose int from = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                                      : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    struct stat st;
 
-    if (from < 0)
+    if (from < 0 || fstat(from, &st) != 0)
         return dc_fail(err, DC_DENIED, errno, "open %s", path);
     if (isatty(from))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -168,9 +224,14 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
                                     .fd = dc_file_create_spill(tmp, ret)};
     if (ret->fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "create a temporary file in %s", tmp);
-    set_unique_fingerprint(ret);
+    cli_upload_prevent_resume(ret);
+    /* The shell may have redirected standard input from a disk. */
+    if (take_guard(ret, is_stdin ? "/dev/stdin" : path, &st, err) != 0)
+        return -1;
     cli_notify(s, "buffering %s in %s", ret->path, tmp);
-    return buffer_stream(s, from, ret, err);
+    const int rc = buffer_stream(s, from, ret, err);
+    release_guard(ret);
+    return rc;
 }
 
 int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_err *err)
@@ -207,10 +268,13 @@ int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_
 void cli_upload_file_close(struct cli_upload_file *i)
 {
     dc_tar_file_close(dc_steal(i->directory));
+    release_guard(i);
     dc_buf_free(&i->tar_header);
     dc_close_at(&i->fd);
     i->fd = -1;
 }
+
+/* --- Reading --- */
 
 static ssize_t read_file(const struct cli_upload_file *i, uint64_t off, void *to, size_t cap,
                          struct dc_err *err)
@@ -226,7 +290,7 @@ static ssize_t read_file(const struct cli_upload_file *i, uint64_t off, void *to
         return dc_fail(err, DC_CHANGED, 0,
                        "%s ends at byte %" PRIu64 " and had %" PRIu64 " when it was opened",
                        i->path, off, i->size);
-    return n;
+    return check_unchanged(i, i->fd, err) == 0 ? n : -1;
 }
 
 ssize_t cli_upload_file_read(const struct cli_upload_file *i, uint64_t off, void *to,
@@ -270,7 +334,7 @@ int cli_upload_file_read_extent(const struct cli_upload_file *i, uint64_t off, v
 {
     const uint64_t hole = measure_hole(i, off);
     const ssize_t n =
-        hole > 0 ? 0
+        hole > 0 ? check_unchanged(i, i->fd, err)
                  : cli_upload_file_read(i, off, to, (size_t)DC_MIN(i->size - off, cap), err);
 
     *ret = (struct dc_extent){hole, (uint64_t)DC_MAX(n, 0)};

@@ -190,6 +190,39 @@ TEST(holes_and_written_zeros_are_not_sent)
     cli_upload_file_close(&image);
 }
 
+TEST(a_file_that_is_written_to_never_yields_its_last_byte)
+{
+    static const struct {
+        off_t size, written_at;
+        bool is_wrapped;
+    } rows[] = {{8192, 0, false}, {8192, 8192, false}, {8192, 0, true}, {DC_MIB, 0, false}};
+    static char records[64 * 1024];
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autoclose int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+        const struct timespec old[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
+        struct cli_upload_file image;
+        struct dc_err err = {0};
+
+        /* The larger file ends with a hole, which is not read. */
+        assert_int_equal(pwrite(fd, "a", 1, 8191), 1);
+        assert_int_equal(ftruncate(fd, rows[i].size), 0);
+        assert_int_equal(futimens(fd, old), 0);
+        assert_int_equal(cli_upload_file_open(path, &image, &err), 0);
+        assert_true(!rows[i].is_wrapped || cli_upload_wrap_file(&image, "dump", &err) == 0);
+        const uint64_t last = image.tar_header.len + (uint64_t)rows[i].size - 1;
+
+        assert_int_equal(fchmod(fd, 0640), 0); /* That changes no data. */
+        assert_true(read_records(&image, last, 4096, records, &err) > 0);
+        assert_int_equal(pwrite(fd, "b", 1, rows[i].written_at), 1);
+        assert_int_equal(read_records(&image, last, 4096, records, &err), -1);
+        assert_int_equal(err.kind, DC_CHANGED);
+        dc_err_clear(&err);
+        assert_int_equal(cli_upload_file_read(&image, last, records, 1, &err), -1);
+        cli_upload_file_close(&image);
+    }
+}
+
 TEST(only_a_refusal_of_extents_leads_to_a_plain_upload)
 {
     static const struct {
