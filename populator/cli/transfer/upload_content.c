@@ -13,6 +13,10 @@
 #include "cli/common/wait.h"
 #include "cli/transfer/measure_archive.h"
 #include "cli/transfer/upload.h"
+#include "registry/disk_name.h"
+#include "wrapper/disk_in_archive.h"
+
+#define FD_PATH_SIZE 32
 
 /*
  * Determine the content type from the options, the Upload and the file name. Returns
@@ -67,6 +71,34 @@ static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
     return CLI_CONTENT_IMAGE;
 }
 
+/* Probe the open file. `ret_path` receives a path to it, which hides its name. */
+static int probe_file(const struct cli_upload_claim *a, const struct cli_upload_file *file,
+                      char ret_path[FD_PATH_SIZE], struct dc_source_info *ret,
+                      struct dc_err *err)
+{
+    (void)snprintf(ret_path, FD_PATH_SIZE, "/proc/self/fd/%d", file->fd);
+    return cli_probe_source(a->session,
+                            &(struct dc_source_spec){.kind = DC_SOURCE_FILE, .url = ret_path},
+                            0, ret, err);
+}
+
+/* Only the name can reveal one piece of a split raw disk, and the agent does not learn it. */
+static int check_disk_name(const struct cli_upload_claim *a, const struct cli_upload_file *file,
+                           struct dc_err *err)
+{
+    struct dc_source_info info;
+    char path[FD_PATH_SIZE];
+
+    if (a->content != CLI_CONTENT_IMAGE ||
+        !dc_name_is_split_piece(file->path, &(struct dc_disk_piece){0}))
+        return 0;
+    (void)probe_file(a, file, path, &info, &(struct dc_err){0});
+    /* An archive or an image header shows the agent where the data has to end. */
+    if (info.disk[0] || info.image.version > 0)
+        return 0;
+    return dc_wrapper_check_name(file->path, info.inner[0] ? 0 : file->size, err);
+}
+
 /*
  * Return the space that the data needs, and resolve CLI_CONTENT_AUTO. Returns 0 if the size is
  * unknown, with any error in *err.
@@ -78,12 +110,9 @@ static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload
         a->content == CLI_CONTENT_AUTO && !cli_has_file_options(a->settings);
     struct cli_survey survey = {0};
     struct dc_source_info info;
-    char path[64];
+    char path[FD_PATH_SIZE];
 
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", file->fd);
-    const int rc = cli_probe_source(
-        a->session, &(struct dc_source_spec){.kind = DC_SOURCE_FILE, .url = path}, 0, &info,
-        err);
+    const int rc = probe_file(a, file, path, &info, err);
     const char *format = info.inner[0] && !info.disk[0] ? info.inner : info.format;
     const bool is_zip = strcmp(format, "zip") == 0;
     const bool is_archive =
@@ -123,6 +152,8 @@ int cli_upload_inspect(struct cli_upload_claim *a, const struct cli_upload_file 
         bytes = measure_file(a, file, &cause);
     if (a->session->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    if (check_disk_name(a, file, err) != 0)
+        return -1;
     /* The agent would refuse an ordinary file too, but only after its PVC has been created. */
     if ((needs_size && (cause.kind == DC_BAD_INPUT || cause.kind == DC_UNSUPPORTED ||
                         cause.kind == DC_CORRUPT)) ||
