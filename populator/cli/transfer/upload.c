@@ -430,6 +430,7 @@ static int run_upload(struct upload *u, struct dc_err *err)
     u->target.settings = s;
     u->target.ns = s->ns ? s->ns : u->session.config.ns;
     u->target.claim = s->claim;
+    u->target.starts_over = u->image.starts_over;
     u->gateway.ca_file = s->ca_file;
     u->gateway.insecure = s->insecure;
     if (prepare_objects(u, err) != 0)

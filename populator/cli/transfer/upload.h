@@ -42,6 +42,7 @@ struct cli_upload_file {
      * later run resumes an upload only if this matches.
      */
     char fingerprint[CLI_UPLOAD_FINGERPRINT_SIZE];
+    bool starts_over; /* No later run has the same fingerprint. */
 };
 
 /*
@@ -111,6 +112,7 @@ struct cli_upload_claim {
     int64_t progress_s; /* The last value of cli_claim.progress_s. */
     bool filled;        /* The PVC already contains its data. */
     bool has_data;      /* The PVC was already bound or populated when the command started. */
+    bool starts_over;   /* A later run cannot resume this upload. */
     enum cli_content content;
     struct cli_new_pvc pvc; /* The PVC to create, unless `claim_uid` is set. */
 };

@@ -150,6 +150,7 @@ void cli_upload_prevent_resume(struct cli_upload_file *i)
 {
     (void)snprintf(i->fingerprint, sizeof i->fingerprint, "once %" PRId64 " %" PRIu64,
                    dc_clock_wall_ms(), dc_clock_ns());
+    i->starts_over = true;
 }
 
 static void print_listed_files(void *session, uint64_t files)

@@ -65,11 +65,11 @@ static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_k
 
 static void set_interrupt_message(const struct cli_upload_claim *a)
 {
-    cli_set_interrupt_message(
-        a->session,
-        "PVC %s keeps waiting for its data. Run the same command to continue, "
-        "or cancel with:\n  kubectl delete pvc %s %s\n",
-        a->claim, a->claim, a->session->kubectl_options);
+    cli_set_interrupt_message(a->session,
+                              "PVC %s keeps waiting for its data. Run the same command to %s, "
+                              "or cancel with:\n  kubectl delete pvc %s %s\n",
+                              a->claim, a->starts_over ? "start over" : "continue", a->claim,
+                              a->session->kubectl_options);
 }
 
 static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
