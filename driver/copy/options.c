@@ -140,7 +140,7 @@ static const struct dc_opt content_options[] = {
            "owners in an archive."),
     OPTION(file_mode, STRING, "file-mode", "MODE",
            "Permissions of the copied files, in octal. Default: as in an archive, else 0644, "
-           "but private files of a container image stay private."),
+           "but private files in OCI layers stay private."),
     OPTION(directory_mode, STRING, "directory-mode", "MODE",
            "Permissions of the copied directories, in octal. The owner must have all "
            "permissions. Default: as in an archive, else 0755."),

@@ -261,6 +261,8 @@ enum {
     NAME = 100,
     AT_MODE = 100,
     MODE = 8,
+    AT_GID = 116,
+    GID = 8,
     AT_SIZE = 124,
     SIZE = 12,
     AT_SUM = 148,
@@ -347,6 +349,8 @@ static int parse_pax_records(struct dc_tar *t, struct dc_err *err)
             t->size = strtoull(r.value, NULL, 10);
             t->has_size = true;
         }
+        if (dc_pax_has_key(&r, "gid"))
+            t->has_other_group = strtoull(r.value, NULL, 10) != 0;
         if (strncmp(r.key, sparse, strlen(sparse)) == 0 &&
             dc_tar_sparse_parse_record(&t->sparse, r.key + strlen(sparse), r.value, err) != 0)
             return -1;
@@ -426,7 +430,7 @@ static int parse_sparse_block(struct dc_tar *t, bool *ret_entry, struct dc_err *
 static int parse_header(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 {
     char flag = (char)t->block[AT_TYPE];
-    uint64_t size = 0, mode = 0;
+    uint64_t size = 0, mode = 0, gid = 0;
 
     if (dc_all_zero(t->block, sizeof t->block)) {
         t->ended = true; /* Everything after the end marker is ignored. */
@@ -449,7 +453,9 @@ static int parse_header(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
     if (!t->path[0])
         parse_path(t);
     t->type = get_entry_type(flag, t->path);
-    t->is_executable = parse_numeric_field(t->block + AT_MODE, MODE, &mode) && (mode & 0100);
+    t->mode = parse_numeric_field(t->block + AT_MODE, MODE, &mode) ? (unsigned)mode & 0777 : 0;
+    t->has_root_group =
+        !t->has_other_group && parse_numeric_field(t->block + AT_GID, GID, &gid) && gid == 0;
     /* Links and directories have no content, whatever their size field says. */
     if (t->type != DC_TAR_FILE && t->type != DC_TAR_OTHER)
         t->left = t->padding = 0;
@@ -462,7 +468,7 @@ static void reset_entry(struct dc_tar *t)
     if (!t->reported)
         return;
     t->path[0] = '\0';
-    t->has_size = t->reported = false;
+    t->has_size = t->has_other_group = t->reported = false;
     dc_tar_sparse_done(&t->sparse);
 }
 

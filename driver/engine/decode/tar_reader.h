@@ -84,7 +84,8 @@ enum dc_tar_event {
 struct dc_tar {
     char path[DC_TAR_PATH]; /* As stored in the archive, not sanitized. */
     enum dc_tar_type type;
-    bool is_executable; /* The owner's execute bit is set. */
+    unsigned mode;       /* The permission bits, or 0 if they are invalid. */
+    bool has_root_group; /* The entry's GID is 0. */
     /* Content bytes remaining. A caller that reads content must subtract it here. */
     uint64_t left;
     bool accepts_sparse; /* Set by callers that support sparse entries. */
@@ -97,12 +98,13 @@ struct dc_tar {
     uint64_t padding; /* Padding left between the content and the next header. */
     uint64_t size;    /* Size of the next entry, from a pax header. */
     bool has_size, ended;
-    bool padded;        /* Some padding has been read. */
-    bool in_sparse_map; /* The next block continues the sparse map. */
-    bool reported;      /* The current entry has been reported to the caller. */
-    char kind;          /* Type flag of the extended header being read, or 0. */
-    char *text;         /* Content of the extended header. Owned. */
-    size_t n_text;      /* Length of `text`. */
+    bool has_other_group; /* A pax header gives the next entry a GID other than 0. */
+    bool padded;          /* Some padding has been read. */
+    bool in_sparse_map;   /* The next block continues the sparse map. */
+    bool reported;        /* The current entry has been reported to the caller. */
+    char kind;            /* Type flag of the extended header being read, or 0. */
+    char *text;           /* Content of the extended header. Owned. */
+    size_t n_text;        /* Length of `text`. */
 };
 
 /*

@@ -72,6 +72,8 @@ struct file_list {
     uint64_t archive_bytes; /* Total download size of the archives. */
     /* The archives are image layers, which may replace and delete files of lower ones. */
     bool is_image;
+    /* Some layers are tars, whose entries have modes. That includes tars with a single file. */
+    bool has_tar_layers;
 
     struct spool records;
     uint64_t length;  /* Total size of all records. */

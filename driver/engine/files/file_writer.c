@@ -16,9 +16,31 @@
 #include "base/system/files.h"
 #include "base/text/text.h"
 
-mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
+/*
+ * Removes from `usual` what `granted` lacks. The group's permissions are dropped if the entry
+ * would get group 0 instead of its own, because most containers run with that group.
+ */
+static mode_t restrict_mode(const struct file_meta *m, mode_t usual, mode_t granted,
+                            bool has_root_group)
 {
-    return m->file_mode | (is_executable ? (m->file_mode & 0444) >> 2 : 0);
+    return usual & granted & (has_root_group || m->gid != (gid_t)-1 ? 0777 : 0707);
+}
+
+mode_t file_meta_choose_file_mode(const struct file_meta *m, mode_t mode, bool has_root_group)
+{
+    const mode_t usual = m->file_mode | (mode & S_IXUSR ? (m->file_mode & 0444) >> 2 : 0);
+
+    return m->keeps_private_files && !(mode & S_IROTH)
+               ? restrict_mode(m, usual, mode | S_IRUSR, has_root_group)
+               : usual;
+}
+
+mode_t file_meta_choose_directory_mode(const struct file_meta *m, mode_t mode,
+                                       bool has_root_group)
+{
+    return m->keeps_private_directories && !(mode & S_IROTH && mode & S_IXOTH)
+               ? restrict_mode(m, m->directory_mode, mode | S_IRWXU, has_root_group)
+               : m->directory_mode;
 }
 
 int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_err *err)
@@ -155,7 +177,9 @@ static int finish_file(struct file_writer *w, struct tree *t, struct write_job *
                        struct dc_err *err)
 {
     struct written_file *f = job->file;
-    const mode_t mode = file_meta_mode(w->meta, f->frame && f->frame->is_executable);
+    const mode_t mode =
+        f->frame ? file_meta_choose_file_mode(w->meta, f->frame->mode, f->frame->has_root_group)
+                 : w->meta->file_mode;
 
     if (f->entry.digest[0] && file_digest_compare(&f->digest, err) != 0) {
         job->needs_parts = f->parts->are_guessed;

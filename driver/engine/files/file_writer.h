@@ -24,17 +24,19 @@ struct file_meta {
     uid_t uid; /* -1 leaves the owner unchanged. */
     gid_t gid;
     mode_t file_mode, directory_mode;
-    /* The user's modes do not override those of a container image's private entries. */
+    /* The user's modes do not override those of a layer's private entries. */
     bool keeps_private_files, keeps_private_directories;
 };
 
 struct dc_fill_spec;
 int file_meta_parse(const struct dc_fill_spec *spec, struct file_meta *ret, struct dc_err *err);
 /*
- * Returns the mode for a file. An executable gets execute permission wherever it has read
- * permission.
+ * These return the mode for an entry that has `mode` in its tar layer. An executable gets
+ * execute permission wherever it has read permission, and a private entry stays private.
  */
-mode_t file_meta_mode(const struct file_meta *m, bool is_executable);
+mode_t file_meta_choose_file_mode(const struct file_meta *m, mode_t mode, bool has_root_group);
+mode_t file_meta_choose_directory_mode(const struct file_meta *m, mode_t mode,
+                                       bool has_root_group);
 /* Sets the owner and permissions of an open file or directory. */
 int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_err *err);
 

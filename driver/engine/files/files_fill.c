@@ -244,7 +244,7 @@ static int compute_fill_id(const struct dc_files_fill *f, const char *url, const
     dc_autofree char *text =
         dc_asprintf("%s\n%s %u %u %o %o%s", url, content, (unsigned)m->uid, (unsigned)m->gid,
                     (unsigned)m->file_mode, (unsigned)m->directory_mode,
-                    f->listing.list.is_image && m->keeps_private_files
+                    f->listing.list.has_tar_layers && m->keeps_private_files
                         ? (m->keeps_private_directories ? " private" : " private files")
                         : "");
 

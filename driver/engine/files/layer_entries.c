@@ -9,6 +9,8 @@
 
 #include "archive/entry_path.h"
 
+#define MODE_TEXT 12
+
 int layer_entries_init(struct layer_entries *l, const struct file_list *source,
                        const struct file_meta *meta, int dir, struct dc_err *err)
 {
@@ -64,23 +66,6 @@ static int add_whiteout(struct layer_entries *l, const char *path, const char *n
     return file_list_add(&l->deleted, &e, err);
 }
 
-/*
- * Returns `usual` if everybody may read the entry in its image, and otherwise removes what the
- * image does not grant. The group's permissions are dropped if the entry would get group 0
- * instead of its own, because most containers run with that group.
- */
-static mode_t restrict_mode(const struct layer_entries *l, const struct dc_layer_entry *e,
-                            mode_t usual, bool is_directory)
-{
-    const mode_t public = is_directory ? S_IROTH | S_IXOTH : S_IROTH;
-    const mode_t for_owner = is_directory ? S_IRWXU : S_IRUSR;
-    const bool keeps_group = e->gid == 0 || l->meta->gid != (gid_t)-1;
-
-    if ((e->mode & public) == public)
-        return usual;
-    return usual & (e->mode | for_owner) & (keeps_group ? 0777 : 0707);
-}
-
 static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
@@ -92,10 +77,7 @@ static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct
                        entry_path_show(e->link, show));
     if (!e->link && !S_ISREG(e->mode) && !S_ISLNK(e->mode))
         return dc_fail(err, DC_UNSUPPORTED, 0, "a device node, FIFO or socket; exclude it");
-    const mode_t usual = file_meta_mode(l->meta, e->mode & S_IXUSR);
-
-    e->mode =
-        l->is_image && l->meta->keeps_private_files ? restrict_mode(l, e, usual, false) : usual;
+    e->mode = file_meta_choose_file_mode(l->meta, e->mode, e->gid == 0);
     e->uid = l->meta->uid;
     e->gid = l->meta->gid;
     e->is_selected = true;
@@ -103,12 +85,25 @@ static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct
     return 0;
 }
 
+/* Leaves `ret` unchanged if the layer does not decide the directory's mode. */
+static void record_directory_mode(const struct layer_entries *l, const struct dc_layer_entry *e,
+                                  char ret[MODE_TEXT])
+{
+    const mode_t mode = file_meta_choose_directory_mode(l->meta, e->mode, e->gid == 0);
+    /* The layers of an artifact are equals, so none opens what another has made private. */
+    const bool decides = l->is_image || mode != l->meta->directory_mode;
+
+    /* No selected file can be below a directory that is too deep. */
+    if (decides && l->meta->keeps_private_directories && !is_too_deep(e->path))
+        (void)snprintf(ret, MODE_TEXT, "%o", (unsigned)mode);
+}
+
 int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err)
 {
     struct layer_entries *l = arg;
     const bool is_directory = !e->link && S_ISDIR(e->mode);
     const uint64_t before = l->taken.entries;
-    char path[PATH_MAX + 1], mode[8] = "";
+    char path[PATH_MAX + 1], mode[MODE_TEXT] = "";
     const struct file_entry entry = {.kind = is_directory ? FILE_DIRECTORY : FILE_REGULAR,
                                      .path = path,
                                      .version = mode,
@@ -120,16 +115,13 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
         return 0;
     if (l->is_image && strncmp(name, WHITEOUT, strlen(WHITEOUT)) == 0)
         return add_whiteout(l, e->path, name + strlen(WHITEOUT), err);
-    /* No selected file can be below a directory that is too deep. */
-    if (is_directory && l->is_image && l->meta->keeps_private_directories &&
-        !is_too_deep(e->path))
-        (void)snprintf(mode, sizeof mode, "%o",
-                       (unsigned)restrict_mode(l, e, l->meta->directory_mode, true));
+    if (is_directory)
+        record_directory_mode(l, e, mode);
     (void)snprintf(path, sizeof path, "%s%s", e->path, is_directory ? "/" : "");
     if (file_list_add(&l->taken, &entry, err) != 0)
         return -1;
     if (l->taken.entries == before)
-        return l->is_image ? file_list_add(&l->deleted, &entry, err) : 0;
+        return l->is_image || mode[0] ? file_list_add(&l->deleted, &entry, err) : 0;
     if (is_too_deep(e->path))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "its path is too deep; limit: %d path components", LAYER_DEPTH_MAX);

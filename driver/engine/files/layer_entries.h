@@ -20,7 +20,10 @@
 struct layer_entries {
     /* Selected entries. Every non-directory is listed as a file of size 0. */
     struct file_list taken;
-    /* Whiteouts, and excluded entries that still replace those of lower layers. */
+    /*
+     * Whiteouts, and excluded entries that still replace those of lower layers. An artifact has
+     * only its excluded private directories here, which may get selected files.
+     */
     struct file_list deleted;
     const struct file_meta *meta;
     bool is_image;
@@ -43,6 +46,6 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
 /* Finishes both lists, so that they can be read. */
 int layer_entries_end(struct layer_entries *l, struct dc_err *err);
 /*
- * Gets the mode of a directory in either list. Returns false if the image does not decide it.
+ * Gets the mode of a directory in either list. Returns false if the layer does not decide it.
  */
 bool layer_entry_get_mode(const struct file_entry *e, mode_t *ret);

@@ -262,6 +262,7 @@ static int add_layer(struct artifact_lister *a, const json_t *layer, struct dc_e
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the layer \"%s\" has no digest with sha256 or sha512",
                        entry_path_show(e.path ? e.path : e.digest, show));
+    list->has_tar_layers |= list->is_image || is_archive(layer);
     if (!list->is_image && is_archive(layer) && may_hold_single_file(a, layer))
         return add_tar(a, &e, err);
     if (list->is_image || is_archive(layer))

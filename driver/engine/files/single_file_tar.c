@@ -41,6 +41,9 @@ bool single_file_find(const char *start, size_t len, uint64_t layer_bytes,
         if (dc_tar_read(&tar, start + at, len - at, &used, &ignored) != DC_TAR_ENTRY ||
             !extend_common_path(tar.path, ret->path))
             return false;
+        /* A list of files cannot carry the mode of a directory. */
+        if (tar.type == DC_TAR_DIRECTORY && ret->path[0] && (tar.mode & 05) != 05)
+            return false;
         at += used;
     }
     if (tar.type != DC_TAR_FILE || !ret->path[0] || tar.left > layer_bytes - at ||
@@ -49,6 +52,7 @@ bool single_file_find(const char *start, size_t len, uint64_t layer_bytes,
     ret->size = tar.left;
     ret->frame = (struct file_frame){.head_len = at,
                                      .tail_len = (size_t)(layer_bytes - at - tar.left),
-                                     .is_executable = tar.is_executable};
+                                     .mode = tar.mode,
+                                     .has_root_group = tar.has_root_group};
     return true;
 }

@@ -19,7 +19,8 @@
 struct file_frame {
     char *head; /* Heap-allocated. */
     size_t head_len, tail_len;
-    bool is_executable;
+    unsigned mode; /* The file's permissions in the tar. */
+    bool has_root_group;
 };
 
 struct single_file {
@@ -30,8 +31,8 @@ struct single_file {
 
 /*
  * Inspects the first bytes of a layer. Returns true if it is a tar with one file, optionally
- * preceded by its parent directories. The caller must still check that the last
- * `frame.tail_len` bytes are zeros.
+ * preceded by its parent directories if everybody may read those. The caller must still check
+ * that the last `frame.tail_len` bytes are zeros.
  */
 bool single_file_find(const char *start, size_t len, uint64_t layer_bytes,
                       struct single_file *ret);

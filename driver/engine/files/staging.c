@@ -184,9 +184,9 @@ static int empty_directory(struct staging *s, struct dc_err *err)
     return dc_dir_sync(s->dir, err) == 0 ? tree_clear(s->dir, NULL, err) : -1;
 }
 
-static bool keeps_image_modes(const struct staging *s)
+static bool keeps_layer_modes(const struct staging *s)
 {
-    return s->list->is_image && s->meta.keeps_private_directories;
+    return s->list->has_tar_layers && s->meta.keeps_private_directories;
 }
 
 /*
@@ -219,7 +219,7 @@ static int make_directory(struct staging *s, const char *path, struct dc_err *er
     char show[ENTRY_PATH_SHOW];
     dc_autoclose int fd = -1;
 
-    if (keeps_image_modes(s))
+    if (keeps_layer_modes(s))
         return make_missing_directory(s, path, err) == 0
                    ? 0
                    : dc_wrap(err, "folder %s", entry_path_show(path, show));
@@ -547,7 +547,7 @@ static int remove_conflicts(struct list_walk *w, const struct file_entry *e, str
 }
 
 /*
- * Gives a directory its mode from the image. A private one is created even if the patterns do
+ * Gives a directory its mode from the layer. A private one is created even if the patterns do
  * not select it, because a later layer may put selected files into it.
  */
 static int set_directory_mode(struct list_walk *w, const struct file_entry *e,
@@ -622,7 +622,7 @@ int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct 
     struct layer_merge merge = {
         .to = &s->tree, .replaces = s->list->is_image, .aside = replaced.root};
     walk = (struct list_walk){.s = s, .list = &layer->deleted, .merge = &merge};
-    if (walk_list(&walk, delete_entry, err) != 0 ||
+    if ((merge.replaces && walk_list(&walk, delete_entry, err) != 0) ||
         walk_list(&walk, set_directory_mode, err) != 0)
         return -1;
     walk = (struct list_walk){.s = s, .list = &layer->taken, .merge = &merge};
@@ -663,7 +663,7 @@ int staging_discard(struct staging *s, struct dc_err *err)
 
 int staging_publish(struct staging *s, struct dc_err *err)
 {
-    if (!s->point.complete && keeps_image_modes(s) &&
+    if (!s->point.complete && keeps_layer_modes(s) &&
         layer_merge_prune(&s->tree, s->list, err) != 0)
         return -1;
     s->point.complete = true;

@@ -61,5 +61,5 @@ bool dc_import_has_layers(const json_t *spec);
  * file whose web server reports no size.
  */
 bool dc_import_may_download_to_count(const json_t *spec);
-/* Whether the Import may have files of a container image that are not world-readable. */
+/* Whether the Import may have files in OCI layers that are not world-readable. */
 bool dc_import_keeps_image_modes(const json_t *spec);

@@ -181,7 +181,7 @@ spec:
                       maximum: 511
                       description: >-
                         File permissions, such as 0440 in YAML or 288 in JSON. Default: as in the archive,
-                        otherwise 0644. Private files of a container image stay private.
+                        otherwise 0644. Private files in OCI layers stay private.
                       x-kubernetes-validations:
                         - rule: "!(self in [400, 440, 444])"
                           message: this number is decimal, and would make the files writable; write 0400, 0440 or 0444, with the zero
