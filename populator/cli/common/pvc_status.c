@@ -120,6 +120,7 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
         .pvc = claim,
         .failing_s = dc_time_age_s(status, "failingSince", now_ms),
         .progress_s = dc_time_s(status, "lastProgressTime"),
+        .left_out = dc_json_str(status, "leftOut"),
     };
     if (!status)
         return claim && read_without_population(claim, ret);
@@ -384,4 +385,10 @@ int cli_check_populated(struct cli_session *s, const json_t *claim, struct dc_er
                    "PVC %s/%s is Bound to a volume that was not populated for it. For details, "
                    "run: kubectl describe pvc %s %s",
                    ns, name, name, s->kubectl_options);
+}
+
+void cli_warn_of_left_out(const struct cli_session *s, const struct cli_claim *c)
+{
+    if (c->left_out)
+        cli_notify(s, "warning: PVC %s lacks parts of its source: %s", c->name, c->left_out);
 }

@@ -36,8 +36,9 @@ struct cli_claim {
     uint64_t rate;        /* Bytes per second, or 0 if unknown. */
     const char *node;
     const char *reason, *message, *last_error;
-    int64_t waiting_s; /* Age of the PVC, or -1 if unknown. */
-    int64_t failing_s; /* Time since status.failingSince, or -1 if the PVC is not failing. */
+    const char *left_out; /* What the volume lacks of its source, or NULL. */
+    int64_t waiting_s;    /* Age of the PVC, or -1 if unknown. */
+    int64_t failing_s;    /* Time since status.failingSince, or -1 if the PVC is not failing. */
     /* status.lastProgressTime by the controller's clock, or 0. It changes with any progress. */
     int64_t progress_s;
     enum dc_state state;
@@ -177,3 +178,5 @@ bool cli_claim_is_unpopulated(const json_t *claim, const json_t *volume,
  * PVC was not populated.
  */
 int cli_check_populated(struct cli_session *s, const json_t *claim, struct dc_err *err);
+/* Print what a populated PVC lacks of its source, such as owners, if there is anything. */
+void cli_warn_of_left_out(const struct cli_session *s, const struct cli_claim *c);

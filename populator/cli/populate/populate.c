@@ -161,8 +161,13 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
             "%s\nTo cancel it and delete the PVC:\n  kubectl delete pvc %s %s\n",
             c.name, c.name, s->kubectl_options, c.name, s->kubectl_options);
     if (dc_json_text_is(claim, "status.phase", "Bound") && cli_claim_is_done(&c)) {
-        if (cli_check_populated(s, claim, err) == 0)
-            return check_content(p, claim, state, err);
+        if (cli_check_populated(s, claim, err) == 0) {
+            const enum cli_progress progress = check_content(p, claim, state, err);
+
+            if (progress == CLI_DONE)
+                cli_warn_of_left_out(s, &c);
+            return progress;
+        }
     } else if (!cli_claim_has_failed(&c)) {
         advise_on_used_source(p, &c);
         cli_describe_claim(s, &c, state);

@@ -31,6 +31,8 @@
 /* Annotation on the Upload with the fingerprint of the file that is being sent. */
 #define FINGERPRINT_ANNOTATION DC_KUBE_GROUP "/upload-file"
 
+enum { RESULT_TRIES = 50, RESULT_POLL_MS = 100 };
+
 /* --- The Upload manifest --- */
 
 json_t *cli_upload_make_source(const struct cli_upload_claim *a)
@@ -468,6 +470,28 @@ int cli_upload_record_fingerprint(struct cli_upload_claim *a, const char *mark,
 
 /* --- Waiting until the PVC is Bound --- */
 
+/*
+ * The PVC can be Bound before its Population is final. The upload has succeeded by then, so
+ * this waits only briefly for the controller, and never fails.
+ */
+static void report_left_out(struct cli_upload_claim *a)
+{
+    for (unsigned tries = 1;; tries++) {
+        dc_autojson json_t *population = NULL;
+        struct dc_err ignored = {0};
+        struct cli_claim c;
+
+        if (get_object(a, DC_KUBE_POPULATION, a->claim, &population, &ignored) !=
+                DC_KUBE_DONE ||
+            !cli_claim_read(NULL, population, dc_clock_wall_ms(), &c))
+            return;
+        cli_warn_of_left_out(a->session, &c);
+        if (c.left_out || cli_claim_is_done(&c) || tries == RESULT_TRIES ||
+            cli_pause(a->session, RESULT_POLL_MS, &ignored) != 0)
+            return;
+    }
+}
+
 int cli_upload_await_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {
     a->filled = true;
@@ -476,7 +500,11 @@ int cli_upload_await_bound(struct cli_upload_claim *a, uint64_t until_ns, struct
         "All data has arrived. To wait until the PVC is bound:\n  kubectl "
         "decant status %s -w %s\n",
         a->claim, a->session->kubectl_options);
-    return cli_wait(a->session, check_bound, a, until_ns, err) == CLI_DONE ? 0 : -1;
+    if (cli_wait(a->session, check_bound, a, until_ns, err) != CLI_DONE)
+        return -1;
+    if (a->content != CLI_CONTENT_IMAGE)
+        report_left_out(a);
+    return 0;
 }
 
 void cli_upload_claim_done(struct cli_upload_claim *a)
