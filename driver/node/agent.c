@@ -245,19 +245,38 @@ int dc_agent_start_sandboxed(const struct dc_agent_config *config,
     return 0;
 }
 
+/* Unlike a worker pod, a node's agent is privileged and serves all tenants. */
+static int choose_sandboxing(const struct dc_agent_config *config, enum dc_sandboxing *ret,
+                             struct dc_err *err)
+{
+    const bool is_worker = config->local_volume || config->local_fill;
+
+    if (config->confined_program && config->confinement_off)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "confinement_off cannot be combined with confined_program");
+    if (!config->confined_program && config->confinement_required)
+        return dc_fail(err, DC_BAD_INPUT, 0, "confinement_required needs confined_program");
+    if (!config->confined_program && !config->confinement_off && !is_worker)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the agent needs a program for its sandbox; set confined_program to the "
+                       "path of decant or decant-node");
+    *ret = !config->confined_program      ? DC_SANDBOXING_OFF
+           : config->confinement_required ? DC_SANDBOXING_REQUIRED
+           : is_worker                    ? DC_SANDBOXING_AUTO
+                                          : DC_SANDBOXING_ESSENTIAL;
+    return 0;
+}
+
 int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_size,
                          struct dc_agent **ret, struct dc_err *err)
 {
+    enum dc_sandboxing sandboxing = DC_SANDBOXING_ESSENTIAL;
+
     dc_err_clear(err);
-    if (dc_check_struct_size("dc_agent_config", config_size, sizeof *config, err) != 0)
+    if (dc_check_struct_size("dc_agent_config", config_size, sizeof *config, err) != 0 ||
+        choose_sandboxing(config, &sandboxing, err) != 0)
         return -1;
-    if (config->confined_program)
-        return dc_agent_start_sandboxed(
-            config, config->confinement_required ? DC_SANDBOXING_REQUIRED : DC_SANDBOXING_AUTO,
-            ret, err);
-    if (config->confinement_required)
-        return dc_fail(err, DC_BAD_INPUT, 0, "confinement_required needs confined_program");
-    return dc_agent_start_sandboxed(config, DC_SANDBOXING_OFF, ret, err);
+    return dc_agent_start_sandboxed(config, sandboxing, ret, err);
 }
 
 int dc_agent_port(const struct dc_agent *agent)

@@ -128,14 +128,16 @@ struct dc_agent_config {
 
     /*
      * Fail the agent's start, or the fill, if any protection of the sandbox is unavailable. By
-     * default this is only logged. Requires `confined_program`.
+     * default, an agent that cannot start the sandboxed process or use seccomp leaves its work
+     * to worker pods, and only logs other missing protections. Requires `confined_program`.
      */
     bool confinement_required;
 
     /*
      * The path of a `decant` or `decant-node` program of the same version as this library. The
      * agent runs it to read and parse each source in a sandboxed process, which can access only
-     * that source and its volume. If NULL, sources are parsed in your process.
+     * that source and its volume. Required unless `confinement_off`, `local_volume` or
+     * `local_fill` is set.
      */
     const char *confined_program;
 
@@ -144,6 +146,12 @@ struct dc_agent_config {
      * The default is 256.
      */
     uint64_t connections;
+
+    /*
+     * Parse the sources of all users in your own process, with its privileges. Cannot be
+     * combined with `confined_program`.
+     */
+    bool confinement_off;
 };
 
 /*

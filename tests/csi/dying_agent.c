@@ -92,8 +92,11 @@ int __wrap_dc_csi_call(struct dc_csi_node *node, const char *method,
 int main(int argc, char **argv)
 {
     static const char *const loopback[] = {"127.0.0.0/8", NULL};
-    struct dc_agent_config config = {
-        .node_name = "node-a", .allow = loopback, .writers = 1, .stop_ms = 10000};
+    struct dc_agent_config config = {.node_name = "node-a",
+                                     .allow = loopback,
+                                     .writers = 1,
+                                     .stop_ms = 10000,
+                                     .confinement_off = true};
     struct dc_agent *agent;
     struct dc_err err = {0};
     sigset_t signals;

@@ -4,7 +4,7 @@
  * process, on a unix socket.
  *
  *     cc plugin.c $(pkg-config --cflags --libs libdecant) -pthread -o plugin
- *     ./plugin NODE-NAME /run/vendor/decant.sock /var/lib/vendor/decant [KUBELET-DIR]
+ *     ./plugin NODE-NAME /run/vendor/decant.sock /var/lib/vendor/decant /usr/bin/decant-node
  */
 #include <decant/agent.h>
 #include <decant/decant.h>
@@ -63,8 +63,9 @@ int main(int argc, char **argv)
     char endpoint[128];
     sigset_t signals;
 
-    if (argc < 4 || argc > 5) {
-        (void)fprintf(stderr, "usage: plugin NODE-NAME SOCKET STATE-DIR [KUBELET-DIR]\n");
+    if (argc < 5 || argc > 6) {
+        (void)fprintf(stderr,
+                      "usage: plugin NODE-NAME SOCKET STATE-DIR DECANT-NODE [KUBELET-DIR]\n");
         return 2;
     }
     (void)snprintf(endpoint, sizeof endpoint, "unix://%s", argv[2]);
@@ -72,7 +73,8 @@ int main(int argc, char **argv)
         .node_name = argv[1],
         .endpoint = endpoint,
         .state_dir = argv[3],
-        .kubelet_dir = argv[4], /* NULL: /var/lib/kubelet */
+        .confined_program = argv[4], /* It parses each image in a sandbox. */
+        .kubelet_dir = argv[5],      /* NULL: /var/lib/kubelet */
         .writers = 2,
         .stop_ms = 20000,
     };

@@ -87,6 +87,7 @@ void agent_start(struct agent_fixture *f)
                                            .allow = f->no_loopback ? NULL : allow,
                                            .http_endpoint = f->http,
                                            .confined_program = choose_child(f),
+                                           .confinement_off = !choose_child(f),
                                            .stop_ms = f->stop_ms ? f->stop_ms : 20000};
     struct dc_err err = {0};
 

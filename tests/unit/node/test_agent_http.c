@@ -301,7 +301,8 @@ TEST(http_endpoint_is_optional_but_must_be_free)
                                      .endpoint = endpoint,
                                      .kubelet_dir = f.kubelet,
                                      .state_dir = dir,
-                                     .http_endpoint = http};
+                                     .http_endpoint = http,
+                                     .confinement_off = true};
     assert_int_equal(dc_agent_start(&config, &other, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
     assert_non_null(strstr(err.msg, http));

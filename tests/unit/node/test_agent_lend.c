@@ -380,7 +380,8 @@ TEST(copy_certificate_permits_only_reading_its_source)
                                            .endpoint = "127.0.0.1:0",
                                            .tls_dir = theirs,
                                            .kubelet_dir = f.kubelet,
-                                           .state_dir = f.state};
+                                           .state_dir = f.state,
+                                           .confinement_off = true};
     assert_int_equal(dc_agent_start(&config, &f.agent, &err), 0);
     snprintf(target, sizeof target, "127.0.0.1:%d", dc_agent_port(f.agent));
     for (size_t i = 0; i < DC_LEN(cases); i++) {

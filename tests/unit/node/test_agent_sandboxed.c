@@ -288,6 +288,31 @@ static void expect_missing_sandbox(struct agent_fixture *f, const char *missing)
     protobuf_c_message_free_unpacked(&list->base, NULL);
 }
 
+TEST(the_library_parses_nothing_outside_the_sandbox_by_default)
+{
+    struct dc_agent *agent = NULL;
+    struct dc_err err = {0};
+    struct resume_fixture w;
+
+    resume_setup(&w, image, IMAGE_BYTES);
+    struct dc_agent_config config = {
+        .node_name = "node-1", .endpoint = w.f.endpoint, .state_dir = w.f.state};
+    assert_int_equal(dc_agent_start(&config, &agent, &err), -1);
+    assert_non_null(strstr(err.msg, "set confined_program"));
+    config.confined_program = DECANT;
+    config.confinement_off = true;
+    assert_int_equal(dc_agent_start(&config, &agent, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+
+    w.f.confined_program = "/nowhere/decant-node";
+    resume_serve(&w);
+    agent_start(&w.f);
+    expect_missing_sandbox(&w.f, "process,seccomp");
+    resume_begin(&w, 1, false);
+    expect_end(&w.f, "fill-1", "InternalError");
+    resume_teardown(&w);
+}
+
 /* The child's program vanishes, then fails before it is ready, and then works again. */
 TEST(refuses_to_parse_while_the_sandbox_is_broken)
 {
