@@ -12,13 +12,12 @@
 #include "base/time/clock.h"
 #include "copy/arguments.h"
 #include "copy/disk_file.h"
-#include "copy/inherit_access.h"
 #include "copy/options.h"
 #include "copy/progress.h"
-#include "copy/replacement.h"
 #include "copy/report.h"
 #include "copy/signals.h"
 #include "files/files_probe.h"
+#include "fill/replacement.h"
 #include "location/source_kinds.h"
 #include "sandbox/sandbox.h"
 
@@ -29,7 +28,7 @@ struct copy {
     const struct dc_sandbox_options *sandbox;
     struct copy_source source;
     struct copy_target target;
-    struct copy_replacement replacement; /* Used only if the target is a file. */
+    struct dc_replacement replacement; /* Used only if the target is a file. */
     struct copy_disk_file disk_file;
     struct dc_fill_spec spec;
     struct dc_loop *loop;
@@ -118,8 +117,7 @@ static int start_copy(struct copy *c, struct dc_err *err)
         copy_start_signal_thread(c->loop, on_stop, c, c->interrupt_message, &c->stop, err) != 0)
         return -1;
     if (c->target.kind == DC_TARGET_FILE) {
-        if (copy_replacement_open(&c->replacement, c->target.path, &c->source, c->s->journal,
-                                  err) != 0)
+        if (dc_replacement_open(&c->replacement, &c->spec, &c->source.file, err) != 0)
             return -1;
         c->spec.target_path = c->replacement.part.path;
     }
@@ -132,41 +130,26 @@ static int start_copy(struct copy *c, struct dc_err *err)
 
 static int commit_file(struct copy *c, struct dc_err *err)
 {
-    struct copy_replacement *file = &c->replacement;
+    struct dc_replacement *file = &c->replacement;
 
     if (c->disk_file.directory)
         return copy_disk_file_commit(&c->disk_file, file, err);
-    if (copy_replacement_commit(file, err) != 0)
-        return -1;
-    if (file->is_private)
-        copy_grant_recorded_access(file->part.fd, c->target.path,
-                                   &c->result.progress.disk_file);
-    return 0;
+    return dc_replacement_commit(file, &c->result.progress.disk_file, err);
 }
 
 /* Renames a complete file, and removes an incomplete one unless the journal can resume it. */
 static void finish_file(struct copy *c)
 {
-    struct copy_replacement *file = &c->replacement;
     struct copy_result *r = &c->result;
-    const bool is_complete = r->code == COPY_EXIT_OK;
-    const bool was_written = r->progress.touched && r->code != COPY_EXIT_USAGE;
 
-    if (is_complete && commit_file(c, &r->err) != 0)
+    if (r->code == COPY_EXIT_OK && commit_file(c, &r->err) != 0)
         r->code = COPY_EXIT_TARGET;
-    r->progress.touched = is_complete && !file->part.path;
-    r->needs_space_twice = file->has_old && was_written && r->err.kind == DC_NO_SPACE;
-    if (is_complete && file->part.path && access(file->part.path, F_OK) == 0)
-        (void)snprintf(r->progress.note, sizeof r->progress.note,
-                       "the complete copy is in %.280s", file->part.path);
-    else if (c->disk_file.lacks_owner)
+    r->needs_space_twice =
+        c->replacement.has_old && r->progress.touched && r->err.kind == DC_NO_SPACE;
+    dc_replacement_close(&c->replacement, &r->progress, &r->err);
+    if (c->disk_file.lacks_owner && r->progress.touched)
         (void)snprintf(r->progress.note, sizeof r->progress.note,
                        "the recorded owners could not be set, which requires root");
-    else if (is_complete && !file->has_same_access)
-        (void)snprintf(r->progress.note, sizeof r->progress.note,
-                       "the owner, group or ACL of the old file could not be kept");
-    copy_replacement_close(file,
-                           is_complete || copy_replacement_is_resumable(file, was_written));
 }
 
 static void run_copy(struct copy *c)

@@ -90,7 +90,7 @@ static int set_mode_and_time(int fd, mode_t mode, const struct dc_file_stat *s)
     return fchmod(fd, mode) == 0 && futimens(fd, times) == 0 ? fsync(fd) : -1;
 }
 
-int copy_disk_file_commit(struct copy_disk_file *d, struct copy_replacement *file,
+int copy_disk_file_commit(struct copy_disk_file *d, struct dc_replacement *file,
                           struct dc_err *err)
 {
     dc_autoclose int dir = open(d->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -102,7 +102,7 @@ int copy_disk_file_commit(struct copy_disk_file *d, struct copy_replacement *fil
     /* The commit needs a writable file. */
     if (dir < 0 || set_mode_and_time(fd, mode | S_IWUSR, &d->file) != 0)
         return dc_fail(err, DC_DEVICE, errno, "set the permissions of " DC_IMAGE_NAME);
-    if (copy_replacement_commit(file, err) != 0)
+    if (dc_replacement_commit(file, NULL, err) != 0)
         return -1;
     if (set_mode_and_time(fd, mode, &d->file) != 0)
         return dc_fail(err, DC_DEVICE, errno, "set the permissions of " DC_IMAGE_NAME);

@@ -4,7 +4,8 @@
  * directory. Such a backup is stored as a disk, so disk.img is written like any other file.
  */
 #pragma once
-#include "copy/replacement.h"
+#include "copy/arguments.h"
+#include "fill/replacement.h"
 
 /* Call copy_disk_file_done() on it. */
 struct copy_disk_file {
@@ -21,7 +22,7 @@ struct copy_disk_file {
 int copy_disk_file_begin(struct copy_disk_file *d, const struct dc_disk_file_record *record,
                          const struct dc_fill_spec *spec, struct copy_target *target,
                          struct dc_err *err);
-/* Like copy_replacement_commit(), but also applies the metadata. */
-int copy_disk_file_commit(struct copy_disk_file *d, struct copy_replacement *file,
+/* Like dc_replacement_commit(), but also applies the metadata. */
+int copy_disk_file_commit(struct copy_disk_file *d, struct dc_replacement *file,
                           struct dc_err *err);
 void copy_disk_file_done(struct copy_disk_file *d); /* Accepts a zeroed struct. */

@@ -72,7 +72,8 @@
     X(reads_as_zeros, OWN)   \
     X(sums_content, CONTENT) \
     X(volume_bytes, OWN)     \
-    X(zero_limit, OWN)
+    X(zero_limit, OWN)       \
+    X(in_place, OWN)
 
 /*
  * Initialise the struct with one zero per row, so that a missing row fails to compile. A sizeof

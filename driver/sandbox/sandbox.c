@@ -164,6 +164,7 @@ int dc_sandboxed_fill_start(struct dc_loop *loop, const struct dc_sandbox_option
     const struct dc_sandboxed begun = {.loop = loop, .fill_events = *events};
     struct sandbox_job job = {.kind = SANDBOX_FILL, .spec = *spec};
 
+    job.spec.in_place = true; /* The child can open nothing but the target. */
     return sandbox_start_job(&begun, options, &job, ret, err);
 }
 

@@ -114,7 +114,7 @@ struct dc_sandboxed;
  * Like dc_fill_start(), but any error may be either returned or reported through done(). done()
  * is called only after the child has lost access to the target, and `*ret` is invalid by then.
  * A crash, hang or protocol violation yields DC_INTERNAL. `options` is used only during this
- * call.
+ * call. A file is always written in place; see fill/replacement.h.
  */
 int dc_sandboxed_fill_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
                             const struct dc_fill_spec *spec,

@@ -36,8 +36,9 @@ enum dc_target_kind {
     DC_TARGET_DEVICE,
 
     /*
-     * A regular file outside /dev, which is created or overwritten in place. Holes in the image
-     * stay sparse.
+     * A regular file outside /dev. Holes in the image stay sparse. Unless `in_place` is set,
+     * the file is written as PATH.part, and renamed once it is complete. It then has the owner
+     * and permissions of any file that it has replaced.
      */
     DC_TARGET_FILE,
 
@@ -142,7 +143,8 @@ struct dc_fill_spec {
      *
      * A backup of files needs an empty directory, or fails with DC_EXISTS. It is unpacked in
      * a hidden subdirectory, and moved into place when it is complete. With `journal_target`,
-     * the caller has reserved the directory, so the backup is unpacked in place.
+     * the caller has reserved the target, so a backup is unpacked, and a file is written, in
+     * place.
      */
     const char *journal_target;
 
@@ -231,6 +233,12 @@ struct dc_fill_spec {
      * device, so the fill can still share a download (see dc_fill_group_new()).
      */
     uint64_t zero_limit;
+
+    /*
+     * Overwrite a target file directly, like a device. This needs neither space for a second
+     * file nor a writable directory, but the old content is lost even if the fill fails.
+     */
+    bool in_place;
 };
 
 /* Receives the progress of dc_fill_run(). Returns true to continue, or false to cancel. */

@@ -49,9 +49,12 @@ int t_fill_start_on(struct t_fill *t, struct dc_loop *loop, const struct dc_fill
                     struct dc_err *err)
 {
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = t};
+    struct dc_fill_spec in_place = *spec;
 
+    /* The tests inspect and damage unfinished targets. test_fill_run.c covers the renaming. */
+    in_place.in_place = true;
     *t = (struct t_fill){.loop = loop};
-    return dc_fill_start(loop, spec, &ev, &t->fill, err);
+    return dc_fill_start(loop, &in_place, &ev, &t->fill, err);
 }
 
 static int start(struct t_fill *t, const struct dc_fill_spec *spec, struct dc_err *err)

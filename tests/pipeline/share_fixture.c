@@ -7,7 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system/part_file.h"
 #include "base/time/clock.h"
+#include "decant/cleanup.h"
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
 {
@@ -67,6 +69,7 @@ void t_share_close(struct t_share *s)
 {
     for (unsigned i = 0; i < T_MEMBERS; i++) {
         struct t_member *m = &s->member[i];
+        dc_autofree char *part = dc_part_file_find(m->path);
 
         if (m->device.fd >= 0)
             t_device_close(&m->device);
@@ -74,7 +77,8 @@ void t_share_close(struct t_share *s)
             unlink(m->path);
         if (m->ended && m->err.kind == DC_OK)
             assert_int_not_equal(access(m->journal, F_OK), 0);
-        unlink(m->journal);
+        if (unlink(m->journal) == 0)
+            unlink(part); /* It is kept only for its journal. */
     }
     dc_fill_group_free(s->group);
     dc_loop_free(s->loop);

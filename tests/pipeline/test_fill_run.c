@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/test.h"
@@ -89,6 +90,102 @@ TEST_WITH(cancelling_in_the_first_call_writes_nothing, t_place_open, t_place_clo
     run_call(&c);
     assert_int_equal(c.err.kind, DC_CANCELLED);
     assert_int_equal(access(p->path, F_OK), -1);
+}
+
+static void expect_content(const char *path, const void *content, size_t want)
+{
+    size_t len = 0;
+    char *found = t_read_file(path, &len);
+
+    assert_int_equal(len, want);
+    assert_memory_equal(found, content, len);
+    free(found);
+}
+
+TEST_WITH(an_existing_file_is_replaced_only_by_a_complete_one, t_place_open, t_place_close)
+{
+    const struct t_place *p = *state;
+    struct call c = {.spec = {.source = {.kind = DC_SOURCE_FILE, .url = p->path},
+                              .checksum = "md5:00000000000000000000000000000000"}};
+    char part[160];
+    struct stat st;
+
+    snprintf(c.path, sizeof c.path, "%s.old", p->path);
+    snprintf(part, sizeof part, "%s.part", c.path);
+    t_write_file(p->path, p->image, T_PLACE_BYTES);
+    t_write_file(c.path, "old", 3);
+    assert_int_equal(chmod(c.path, 0604), 0);
+    run_call(&c);
+    assert_int_equal(c.err.kind, DC_CORRUPT);
+    assert_false(c.last.touched);
+    expect_content(c.path, "old", 3);
+    assert_int_equal(access(part, F_OK), -1);
+
+    c.spec.checksum = NULL;
+    run_call(&c);
+    assert_int_equal(c.rc, 0);
+    assert_true(c.last.touched);
+    expect_content(c.path, p->image, T_PLACE_BYTES);
+    assert_int_equal(stat(c.path, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0604);
+    assert_int_equal(access(part, F_OK), -1);
+
+    const ino_t inode = st.st_ino;
+    c.spec.in_place = true;
+    run_call(&c);
+    assert_true(c.rc == 0 && stat(c.path, &st) == 0 && st.st_ino == inode);
+
+    c.spec.in_place = false;
+    c.spec.source.url = c.path;
+    run_call(&c);
+    assert_int_equal(c.err.kind, DC_BAD_INPUT);
+    unlink(c.path);
+}
+
+static bool cancel_at_checkpoint(void *arg, const struct dc_fill_progress *progress)
+{
+    (void)arg;
+    return progress->durable == 0;
+}
+
+/* Releases up to 0.6.0 wrote in place, so that their journals describe the target itself. */
+TEST_WITH(a_journal_resumes_the_new_file, t_place_open, t_place_close)
+{
+    const struct t_place *p = *state;
+
+    t_write_file(p->path, p->image, T_PLACE_BYTES);
+    for (int began_in_place = 0; began_in_place < 2; began_in_place++) {
+        const struct t_reply replies[] = {
+            {.body = p->image,
+             .len = T_PLACE_BYTES,
+             .etag = "\"1\"",
+             .hold_after = T_PLACE_BYTES / 2},
+            {.body = p->image, .len = T_PLACE_BYTES, .etag = "\"1\""}};
+        struct t_server *web = t_server_start(replies, DC_LEN(replies));
+        char journal[160];
+        struct call c = {.spec = {.source.url = t_server_url(web, "/disk.img"),
+                                  .target = DC_TARGET_FILE,
+                                  .target_path = c.path,
+                                  .journal_path = journal,
+                                  .connections = 1,
+                                  .memory_bytes = DC_MIB,
+                                  .in_place = began_in_place}};
+
+        snprintf(c.path, sizeof c.path, "%s.old", p->path);
+        snprintf(journal, sizeof journal, "%s.journal", p->path);
+        t_write_file(c.path, "old", 3);
+        assert_int_equal(dc_fill_run(&c.spec, cancel_at_checkpoint, NULL, &c.err), -1);
+        if (!began_in_place)
+            expect_content(c.path, "old", 3);
+        t_server_go(web);
+        c.spec.in_place = false;
+        run_call(&c);
+        t_server_stop(web);
+        assert_int_equal(c.rc, 0);
+        assert_true(c.last.resumed > 0);
+        expect_content(c.path, p->image, T_PLACE_BYTES);
+        unlink(c.path);
+    }
 }
 
 TEST(an_invalid_call_fails_without_a_callback)

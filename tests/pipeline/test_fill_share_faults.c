@@ -99,6 +99,9 @@ static void scene_open(struct t_share *s, struct t_reply *r, unsigned pace_ms)
                           .fragment = 32 * 1024,
                           .pace_ms = pace_ms};
     t_share_open(s, r, 1);
+    /* spoil() identifies a target by its inode before the fill starts. */
+    for (unsigned i = 0; i < T_MEMBERS; i++)
+        s->member[i].spec.in_place = true;
     for (unsigned i = 0; i < T_MEMBERS; i++)
         s->member[i].spec.engine = DC_ENGINE_THREADS;
 }

@@ -400,8 +400,25 @@ static void fill_enter(struct dc_fill *f, enum fill_state next)
 
 /* --- Driving the state machine --- */
 
-/* Releases everything except the struct itself. */
-static void fill_close(struct dc_fill *f)
+/* Redirects the fill to a temporary file, unless it writes in place. */
+static int open_replacement(struct dc_fill *f)
+{
+    struct dc_fill_spec *spec = &f->request.spec;
+
+    if (spec->target != DC_TARGET_FILE || spec->in_place || spec->journal_target)
+        return 0;
+    if (dc_replacement_open(&f->replacement, spec, &f->guard.source, &f->err) != 0)
+        return -1;
+    dc_fill_guard_add_replaced(&f->guard, spec->target_path);
+    spec->target_path = f->replacement.part.path;
+    return 0;
+}
+
+/*
+ * Releases everything except the struct itself. If `*err` reports success, this also replaces
+ * the target file, which can fail.
+ */
+static void fill_close(struct dc_fill *f, struct dc_fill_progress *progress, struct dc_err *err)
 {
     dc_loop_timer_disarm(f->loop, &f->wake);
     dc_loop_timer_disarm(f->loop, &f->tick);
@@ -420,6 +437,9 @@ static void fill_close(struct dc_fill *f)
     dc_target_close(&f->out.target);
     deferred_zeros_close(&f->out.deferred);
     written_close(&f->checkpoint.written);
+    if (f->replacement.part.target && err->kind == DC_OK)
+        (void)dc_replacement_commit(&f->replacement, &progress->disk_file, err);
+    dc_replacement_close(&f->replacement, progress, err);
     dc_fill_guard_release(&f->guard);
     fill_request_done(&f->request);
 }
@@ -427,7 +447,7 @@ static void fill_close(struct dc_fill *f)
 static void fill_free_at(struct dc_fill **f)
 {
     if (*f)
-        fill_close(*f);
+        fill_close(*f, &(struct dc_fill_progress){0}, &(struct dc_err){.kind = DC_CANCELLED});
     free(*f);
 }
 
@@ -446,7 +466,7 @@ static void fill_end(struct dc_fill *f)
     fill_directory_explain_no_space(f, &err);
     fill_explain_guess(f, &err);
     read_progress(f, states[f->state].shown, &progress);
-    fill_close(f);
+    fill_close(f, &progress, &err);
     f->ev.done(f->ev.arg, &progress, &err);
     free(f);
 }
@@ -549,6 +569,7 @@ static void on_tick(struct dc_loop_timer *t)
     read_progress(f, states[f->state].shown, &now);
     report_stalled_target(f, &now);
     if (f->ev.progress && !progress_is_same(&now, &f->report)) {
+        now.touched &= !f->replacement.part.target;
         f->report = now;
         f->ev.progress(f->ev.arg, &now);
     }
@@ -593,7 +614,8 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
         return -1;
     if (dc_fill_guard_take(&f->guard, &f->request.spec) != 0)
         f->err = f->guard.err;
-    const enum fill_state next = f->err.kind == DC_OK ? fill_start(f) : FILL_ABORT;
+    const enum fill_state next =
+        f->err.kind == DC_OK && open_replacement(f) == 0 ? fill_start(f) : FILL_ABORT;
     if (f->err.kind == DC_BAD_INPUT) {
         *err = f->err;
         return -1;

@@ -37,6 +37,7 @@
 #include "fill/guard.h"
 #include "fill/journal.h"
 #include "fill/readers.h"
+#include "fill/replacement.h"
 #include "fill/table_check.h"
 #include "fill/target_directory.h"
 #include "fill/written_map.h"
@@ -262,6 +263,7 @@ struct dc_fill {
 
     struct fill_request request;
     struct dc_fill_guard guard;
+    struct dc_replacement replacement; /* Zeroed if the fill writes in place. */
     struct fill_source source;
     struct read_ranges ranges;
     struct image_fill tables;

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/replacement.c - replaces a target file with a complete new one. */
-#include "copy/replacement.h"
+/* fill/replacement.c - replaces a target file with a complete new one. */
+#include "fill/replacement.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "base/system/file_system.h"
-#include "base/system/required_memory.h"
 #include "chain/names.h"
-#include "copy/inherit_access.h"
 #include "decant/cleanup.h"
+#include "fill/inherit_access.h"
 #include "fill/journal.h"
+#include "fill/path_conflicts.h"
 #include "sink/io_request.h"
 
 /* --- The old file --- */
@@ -23,10 +24,12 @@
 /* Detects before the download what would make the rename fail. */
 static int check_replaceable(const char *path, int fd, struct dc_err *err)
 {
-    dc_autofree char *copy = dc_xstrdup(path);
+    dc_autofree char *copy = strdup(path);
     struct statx file = {0};
     struct stat parent;
 
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     const char *directory = dirname(copy);
     const bool is_known = statx(fd, "", AT_EMPTY_PATH, STATX_UID, &file) == 0;
     if (file.stx_attributes & STATX_ATTR_MOUNT_ROOT)
@@ -50,12 +53,12 @@ static int check_replaceable(const char *path, int fd, struct dc_err *err)
     return 0;
 }
 
-static int lock_old_file(struct copy_replacement *r, const char *path, struct dc_err *err)
+static int lock_old_file(struct dc_replacement *r, const char *path, struct dc_err *err)
 {
     struct stat st;
 
     if (lstat(path, &st) != 0)
-        return errno == ENOENT ? 0 : dc_fail(err, DC_DEVICE, errno, "TARGET %s", path);
+        return errno == ENOENT ? 0 : dc_fail(err, DC_DEVICE, errno, "target %s", path);
     if (dc_target_reopen_file(path, 0, &r->old, err) != 0)
         return -1;
     r->has_old = true;
@@ -63,7 +66,7 @@ static int lock_old_file(struct copy_replacement *r, const char *path, struct dc
     return check_replaceable(path, r->old.fd, err);
 }
 
-static void release_old_file(struct copy_replacement *r)
+static void release_old_file(struct dc_replacement *r)
 {
     if (r->has_old)
         dc_target_close(&r->old);
@@ -82,7 +85,7 @@ static void inherit_no_cow(int from, int to)
     (void)ioctl(to, FS_IOC_SETFLAGS, &flags);
 }
 
-/* --- Journals of versions up to 0.6.0, which wrote to TARGET itself --- */
+/* --- Journals of versions up to 0.6.0, which wrote to the target itself --- */
 
 /* Copies a file without its holes. Returns -1 with errno set on failure. */
 static int copy_extents(int from, int to)
@@ -104,9 +107,9 @@ static int copy_extents(int from, int to)
 
 /*
  * If the journal belongs to the old file, copies its data and assigns the journal to the new
- * file. Renaming would be faster, but the journal may be stale and TARGET a good file.
+ * file. Renaming would be faster, but the journal may be stale and the target a good file.
  */
-static int take_over_journal(struct copy_replacement *r, struct dc_err *err)
+static int take_over_journal(struct dc_replacement *r, struct dc_err *err)
 {
     DC_AUTO(journal_done) struct journal j = {0};
     char identity[DC_TARGET_IDENTITY];
@@ -131,40 +134,42 @@ static int take_over_journal(struct copy_replacement *r, struct dc_err *err)
 
 /* --- The new file --- */
 
-static bool has_journal(const struct copy_replacement *r)
+static bool has_journal(const struct dc_replacement *r)
 {
     return r->journal && access(r->journal, F_OK) == 0;
 }
 
-static int check_unrelated(const struct copy_replacement *r, const char *part,
-                           const struct copy_source *source, struct dc_err *err)
+static int check_unrelated(const struct dc_replacement *r, const char *part,
+                           const struct stat *source, struct dc_err *err)
 {
     const struct dc_fill_spec paths = {
         .target = DC_TARGET_FILE, .target_path = part, .journal_path = r->journal};
-    const enum dc_path_conflict conflict = dc_find_path_conflict(&paths, &source->file);
+    const enum dc_path_conflict conflict = dc_find_path_conflict(&paths, source);
 
     if (conflict == DC_CONFLICT_TARGET_IS_SOURCE)
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "SOURCE is %s, the temporary file of this copy; choose another TARGET",
-                       part);
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "the source is %s, the temporary file of this copy; choose another target", part);
     if (conflict == DC_CONFLICT_JOURNAL_IS_TARGET)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "--journal %s is the temporary file of this copy; choose another name",
+                       "the journal %s is the temporary file of this copy; choose another name",
                        r->journal);
     return 0;
 }
 
-int copy_replacement_open(struct copy_replacement *r, const char *path,
-                          const struct copy_source *source, const char *journal,
-                          struct dc_err *err)
+int dc_replacement_open(struct dc_replacement *r, const struct dc_fill_spec *spec,
+                        const struct stat *source, struct dc_err *err)
 {
-    dc_autofree char *leftover = dc_xcheck(dc_part_file_find(path));
+    const char *path = spec->target_path, *url = spec->source.url;
+    dc_autofree char *leftover = dc_part_file_find(path);
 
-    r->journal = journal;
+    if (!leftover)
+        return dc_fail(err, DC_NO_MEMORY, 0, "target");
+    r->journal = spec->journal_path;
     r->has_same_access = true;
     if (check_unrelated(r, leftover, source, err) != 0 || lock_old_file(r, path, err) != 0)
         return -1;
-    r->is_private = !r->has_old && source->spec.url && dc_chain_is_index(source->spec.url);
+    r->is_private = !r->has_old && url && dc_chain_is_index(url);
     if (dc_part_file_open(path, has_journal(r) ? DC_PART_RESUME : DC_PART_DISCARD,
                           r->has_old || r->is_private ? S_IRUSR | S_IWUSR : DC_TARGET_FILE_MODE,
                           &r->part, err) != 0)
@@ -172,17 +177,17 @@ int copy_replacement_open(struct copy_replacement *r, const char *path,
     r->is_in_journal = r->part.existed;
     if (check_unrelated(r, r->part.path, source, err) != 0)
         return -1;
-    if (r->is_private && r->part.existed) /* It may have the mode of a deleted TARGET. */
+    if (r->is_private && r->part.existed) /* It may have the mode of a deleted target. */
         (void)fchmod(r->part.fd, S_IRUSR | S_IWUSR);
     if (!r->has_old)
         return 0;
     inherit_no_cow(r->old.fd, r->part.fd);
-    if (copy_inherit_access(r->old.fd, r->part.fd, &r->has_same_access, err) != 0)
+    if (dc_inherit_access(r->old.fd, r->part.fd, &r->has_same_access, err) != 0)
         return -1;
-    return journal ? take_over_journal(r, err) : 0;
+    return r->journal ? take_over_journal(r, err) : 0;
 }
 
-int copy_replacement_commit(struct copy_replacement *r, struct dc_err *err)
+static int rename_to_target(struct dc_replacement *r, struct dc_err *err)
 {
     const char *path = r->part.target;
     struct stat old, now;
@@ -193,7 +198,7 @@ int copy_replacement_commit(struct copy_replacement *r, struct dc_err *err)
         return dc_part_file_commit(&r->part, false, err);
     /* The lock prevents neither a new loop device nor a change of permissions. */
     if (dc_target_check_no_loop_device(path, &old, err) != 0 ||
-        copy_inherit_access(r->old.fd, r->part.fd, &r->has_same_access, err) != 0)
+        dc_inherit_access(r->old.fd, r->part.fd, &r->has_same_access, err) != 0)
         return -1;
     /* SMB cannot replace a file that is open. */
     if (dc_fs_has_trait(r->old.fd, DC_FS_MANDATORY_LOCKS))
@@ -201,13 +206,34 @@ int copy_replacement_commit(struct copy_replacement *r, struct dc_err *err)
     return dc_part_file_commit(&r->part, true, err);
 }
 
-bool copy_replacement_is_resumable(const struct copy_replacement *r, bool was_written)
+int dc_replacement_commit(struct dc_replacement *r, const struct dc_disk_file_record *record,
+                          struct dc_err *err)
 {
-    return (was_written || r->is_in_journal) && has_journal(r);
+    r->is_complete = true;
+    if (rename_to_target(r, err) != 0)
+        return -1;
+    if (r->is_private && record)
+        dc_grant_recorded_access(r->part.fd, r->part.target, record);
+    return 0;
 }
 
-void copy_replacement_close(struct copy_replacement *r, bool keeps)
+void dc_replacement_close(struct dc_replacement *r, struct dc_fill_progress *p,
+                          const struct dc_err *err)
 {
-    dc_part_file_close(&r->part, keeps);
+    if (!r->part.target) {
+        release_old_file(r);
+        return;
+    }
+    /* DC_PRECONDITION means that the journal belongs to another fill. */
+    const bool was_written = p->touched && err->kind != DC_PRECONDITION;
+    const bool is_resumable = (was_written || r->is_in_journal) && has_journal(r);
+
+    p->touched = !r->part.path;
+    if (r->is_complete && r->part.path && access(r->part.path, F_OK) == 0)
+        (void)snprintf(p->note, sizeof p->note, "the complete copy is in %.280s", r->part.path);
+    else if (r->is_complete && !r->has_same_access)
+        (void)snprintf(p->note, sizeof p->note,
+                       "the owner, group or ACL of the old file could not be kept");
+    dc_part_file_close(&r->part, r->is_complete || is_resumable);
     release_old_file(r);
 }

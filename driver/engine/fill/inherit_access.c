@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/inherit_access.c - gives a new file the access of the one it replaces or restores. */
-#include "copy/inherit_access.h"
+/* fill/inherit_access.c - gives a new file the access of the one it replaces or restores. */
+#include "fill/inherit_access.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -8,13 +8,13 @@
 #include <linux/limits.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
 #include "base/num.h"
 #include "base/system/part_file.h"
-#include "base/system/required_memory.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "sink/target.h"
@@ -90,11 +90,13 @@ static mode_t choose_mode(const struct stat *old, const struct stat *now)
     return now->st_uid != old->st_uid ? mode | OWNER_ONLY : mode;
 }
 
-int copy_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err)
+int dc_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err)
 {
-    dc_autofree struct attribute_copy *c = dc_xmalloc(sizeof *c);
+    dc_autofree struct attribute_copy *c = malloc(sizeof *c);
     struct stat old, now;
 
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "target");
     c->from = from;
     c->to = to;
     if (fstat(from, &old) != 0)
@@ -120,21 +122,36 @@ int copy_inherit_access(int from, int to, bool *ret_is_exact, struct dc_err *err
 
 /* --- The access that a backup has recorded --- */
 
+/* umask() can read the mask only by changing it for all threads. */
+static mode_t read_umask(void)
+{
+    FILE *status = fopen("/proc/self/status", "re");
+    mode_t mask = S_IRWXG | S_IRWXO;
+    char line[128];
+
+    if (!status)
+        return mask;
+    while (fgets(line, sizeof line, status)) {
+        if (dc_starts_with(line, "Umask:"))
+            mask = (mode_t)strtoul(line + strlen("Umask:"), NULL, 8);
+    }
+    (void)fclose(status);
+    return mask;
+}
+
 /* Returns the permissions that open() allows a new file: a default ACL overrides the umask. */
 static mode_t get_creation_limit(const char *path)
 {
-    dc_autofree char *copy = dc_xstrdup(path), *acl = dc_xmalloc(XATTR_SIZE_MAX);
+    dc_autofree char *copy = strdup(path), *acl = malloc(XATTR_SIZE_MAX);
     struct posix_acl_xattr_entry e;
     mode_t group = 0;
 
+    if (!copy || !acl)
+        return S_IRWXU;
     const ssize_t len =
         getxattr(dirname(copy), "system.posix_acl_default", acl, XATTR_SIZE_MAX);
-    if (len <= 0) {
-        const mode_t mask = umask(S_IRWXG | S_IRWXO);
-
-        (void)umask(mask);
-        return ACCESSPERMS & ~mask;
-    }
+    if (len <= 0)
+        return ACCESSPERMS & ~read_umask();
     /* The mask, if there is one, follows the group and takes its place in the mode. */
     for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof e <= (size_t)len;
          at += sizeof e) {
@@ -151,8 +168,8 @@ static mode_t get_group_access(const struct dc_file_stat *s, gid_t gid, bool has
     return s->mode & (s->gid == gid && !has_acl ? S_IRWXG : s->mode << 3 & S_IRWXG);
 }
 
-void copy_grant_recorded_access(int fd, const char *path,
-                                const struct dc_disk_file_record *record)
+void dc_grant_recorded_access(int fd, const char *path,
+                              const struct dc_disk_file_record *record)
 {
     const bool has_acl = !is_absent(fgetxattr(fd, POSIX_ACL, NULL, 0));
     mode_t mode = DC_TARGET_FILE_MODE & get_creation_limit(path);
