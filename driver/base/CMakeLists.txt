@@ -6,6 +6,7 @@ decant_library(base CONVERSION
         program/complete.c program/help.c program/opts.c program/startup.c
         program/built_features.c
         system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
+        system/node_disk.c
         system/cgroup.c system/memory.c system/part_file.c system/sandbox_broker.c system/thread.c
         system/required_memory.c system/small_file.c system/spawn.c system/work_pool.c
         system/device_reader.c system/read_pool.c

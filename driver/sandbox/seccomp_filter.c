@@ -83,7 +83,7 @@ static const unsigned fill_syscalls[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdata
                                          SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
 
 /* Needed by a task that keeps the table of a remote volume's files in a spill file. */
-static const unsigned spill_syscalls[] = {SYS_pwrite64};
+static const unsigned spill_syscalls[] = {SYS_pwrite64, SYS_fstatfs};
 
 /* Needed by libcurl and libnbd to use the sockets that the parent has connected. */
 static const unsigned network_syscalls[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),

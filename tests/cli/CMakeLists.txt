@@ -4,7 +4,7 @@ add_test(NAME pipeline/cli CONFIGURATIONS prepared
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands $<TARGET_FILE:decant>
         ${CMAKE_BINARY_DIR}/man/decant.1)
 set_tests_properties(pipeline/cli PROPERTIES LABELS pipeline TIMEOUT 900)
-foreach(script advice archives buckets confinement device-reads extents failures files-hub files-layers files-stores foreign http2-only images journal move-warnings nbd odd-servers operations oracle ordinary-files overwrites own-source push push-catalogue push-chain push-encrypted push-files push-image random-trees recovered-pods registry replace-file replicas restarts restore-chain restore-compare restore-files restore-record schedules slow-transfers source-in-use space-checks sparse-files support-bundle verify-chain web-identity)
+foreach(script advice archives buckets confinement device-reads extents failures files-hub files-layers files-stores foreign http2-only images journal move-warnings nbd node-disk odd-servers operations oracle ordinary-files overwrites own-source push push-catalogue push-chain push-encrypted push-files push-image random-trees recovered-pods registry replace-file replicas restarts restore-chain restore-compare restore-files restore-record schedules slow-transfers source-in-use space-checks sparse-files support-bundle verify-chain web-identity)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant>)
     # With sanitizers, these tests take several times as long.

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/system/file_system.h"
+#include "base/system/node_disk.h"
 #include "decant/cleanup.h"
 
 enum dc_err_kind dc_file_error_kind(int sys)
@@ -93,7 +94,10 @@ int dc_file_create_spill(const char *dir, const void *owner)
     char name[64];
 
     (void)snprintf(name, sizeof name, ".decant-spill-%d-%p", (int)getpid(), owner);
-    return at < 0 ? -1 : dc_file_create_anonymous(at, name);
+    const int fd = at < 0 ? -1 : dc_file_create_anonymous(at, name);
+    if (fd >= 0)
+        dc_node_disk_inherit_marker(at, fd);
+    return fd;
 }
 
 enum flush_scope { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };

@@ -10,6 +10,7 @@
 
 #include "archive/safe_paths.h"
 #include "base/system/files.h"
+#include "base/system/node_disk.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 
@@ -62,6 +63,8 @@ static int spill_tail(struct spool *s, struct dc_err *err)
         s->has_file = s->fd >= 0;
         s->write_errno = s->has_file ? 0 : errno;
     }
+    if (s->write_errno == 0 && dc_node_disk_is_at_limit(s->fd))
+        s->write_errno = ENOSPC;
     if (s->write_errno == 0 &&
         dc_file_write_at(s->fd, s->tail.data, s->tail.len, s->spilled) < s->tail.len)
         s->write_errno = errno;

@@ -23,6 +23,7 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/node_disk.h"
 #include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decant/stage.h"
@@ -282,6 +283,11 @@ static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data
     const bool is_check_due = (s->used + len) / SPACE_CHECK_BYTES > s->used / SPACE_CHECK_BYTES;
 
     s->used += len;
+    if (is_check_due && dc_node_disk_is_at_limit(s->fd))
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "the node's disk is so full that pods would be evicted if this qcow2 "
+                       "image were buffered in %s; %s",
+                       s->dir, s->advice);
     if (is_check_due && has_used_its_share(s))
         errno = ENOSPC;
     else if (dc_file_write_at(s->fd, data, len, off) == len)

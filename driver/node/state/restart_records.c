@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/system/node_disk.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -236,5 +237,8 @@ int dc_clear_spill_dir(struct dc_agent *agent, struct dc_err *err)
         open(agent->spill_dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", agent->spill_dir);
+    /* A worker pod's files count as its ephemeral storage. */
+    if (!dc_agent_is_worker(agent))
+        dc_node_disk_mark_directory(dir);
     return dc_dir_each(dir, remove_spill_file, &dir, err);
 }

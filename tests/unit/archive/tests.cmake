@@ -25,3 +25,5 @@ target_link_options(test_archive_sparse_map PRIVATE -Wl,--wrap=lseek)
 decant_test(unit archive_read_ahead SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
 target_link_options(test_archive_read_ahead PRIVATE -Wl,--wrap=dc_clock_ns -Wl,--wrap=getdents64 -Wl,--wrap=preadv2
     -Wl,--wrap=openat -Wl,--wrap=posix_fadvise -Wl,--wrap=syscall)
+decant_test(unit spool_node_disk LINK decant_archive)
+target_link_options(test_spool_node_disk PRIVATE -Wl,--wrap=fstatfs) # Pretends that the disk is nearly full.

@@ -2,6 +2,7 @@
 /* test_agent_restart.c - what a new agent tells of the fills of the one before it, and refuses. */
 #include "agent_fixture.h"
 
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -233,6 +234,7 @@ TEST(calls_fail_while_the_fill_log_is_unwritable)
 TEST(spill_files_are_removed_at_the_start)
 {
     struct world w;
+    struct stat st;
     char path[160];
 
     up(&w);
@@ -240,6 +242,9 @@ TEST(spill_files_are_removed_at_the_start)
     write_file(path, "x", 1);
     restart(&w);
     assert_false(there(path));
+    /* The directory is marked as the node's disk; see base/system/node_disk.h. */
+    assert_int_equal(stat(dirname(path), &st), 0);
+    assert_true(st.st_mode & S_ISVTX);
     down(&w);
 }
 
