@@ -36,12 +36,13 @@ version = 3
 EOF
 }
 
-# The pods of a node share a bridge. Traffic between nodes is routed.
+# All traffic of pods is routed. A node has only 62 addresses, so they are soon reused. On a bridge, the ARP entry
+# of the previous pod would then make the new one unreachable for about 10 seconds.
 network_config() # NODE
 {
     jq -n --arg range "$(pod_range "$1")" --arg gateway "$(pod_gateway "$1")" '{
         cniVersion: "1.0.0", name: "pods", plugins: [
-            {type: "bridge", bridge: "pods", isGateway: true, hairpinMode: true, ipam: {
+            {type: "ptp", ipam: {
                 type: "host-local", ranges: [[{subnet: $range, gateway: $gateway}]],
                 routes: [{dst: "0.0.0.0/0"}]}},
             {type: "portmap", capabilities: {portMappings: true}}]}'
@@ -143,7 +144,7 @@ start_kubelets()
 {
     local node
     "$CLUSTER_SRC/lib/image" "$PAUSE" "$DIR/tools.tar" "sleep infinity" \
-        sh cat cmp curl dd find head ls mkdir rm sha256sum sleep stat sync touch
+        sh cat cmp curl date dd find head ls mkdir mv rm sha256sum sleep stat sync touch
     for node in "$@"; do
         define_kubelet "$node"
         launch "containerd.$node"

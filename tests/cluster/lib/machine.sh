@@ -123,8 +123,8 @@ no_machines_why()
         [[ -x $(command -v "${tool%:*}") ]] ||
             { echo "${tool%:*} is missing: apt-get install ${tool#*:}" && return; }
     done
-    [[ -x /usr/lib/cni/bridge ]] ||
-        { echo "/usr/lib/cni/bridge is missing: apt-get install containernetworking-plugins" && return; }
+    [[ -x /usr/lib/cni/ptp ]] ||
+        { echo "/usr/lib/cni/ptp is missing: apt-get install containernetworking-plugins" && return; }
     ! lacks_cgroups || return 0
     load_modules 2>/dev/null
     grep -qw overlay /proc/filesystems || { echo "the kernel has no overlayfs" && return; }
