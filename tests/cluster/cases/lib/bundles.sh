@@ -1,15 +1,17 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 # CSI drivers of storage vendors, with Decant's agent as a sidecar. The vendor NAME has the StorageClass NAME, and the
-# DaemonSet NAME-node in the namespace NAME-system, which runs only on node-1. Sourced after node.sh.
+# DaemonSet NAME-node in the namespace NAME-system, which runs on the nodes that have the label $VENDOR_NODES.
+# Sourced after node.sh.
 # shellcheck source-path=SCRIPTDIR source=manual.sh
 source "$REPO/tests/cluster/cases/lib/manual.sh"
+VENDOR_NODES='kubernetes.io/hostname: node-1'
 
 # print_example_bundle NAME [KUSTOMIZATION]: prints deploy/examples/bundle, or a variant of it, for this vendor.
 print_example_bundle()
 {
     kubectl kustomize "${2:-$REPO/deploy/examples/bundle}" |
-        sed "s/vendor/$1/g; s|kubernetes.io/os: linux|kubernetes.io/hostname: node-1|"
+        sed "s/vendor/$1/g; s|kubernetes.io/os: linux|$VENDOR_NODES|"
 }
 
 load_hostpath_image()
@@ -21,12 +23,14 @@ load_hostpath_image()
     cluster load "$CLUSTER_DIR/hostpath.tar"
 }
 
+print_hostpath_template() { sed "s|kubernetes.io/hostname: node-1|$VENDOR_NODES|" "$REPO/tests/cluster/cases/lib/hostpath.yaml"; }
+
 # write_hostpath_chart DIRECTORY VERSION: writes a chart of csi-driver-host-path without Decant.
 write_hostpath_chart()
 {
     mkdir -p "$1/templates"
     printf '%s\n' 'apiVersion: v2' 'name: hostpath' "version: $2" >"$1/Chart.yaml"
-    cp "$REPO/tests/cluster/cases/lib/hostpath.yaml" "$1/templates/"
+    print_hostpath_template >"$1/templates/hostpath.yaml"
 }
 
 # add_agent_to_hostpath_chart DIRECTORY: runs the command and pastes the snippets of the guide for vendors.
@@ -36,9 +40,9 @@ add_agent_to_hostpath_chart()
     command=$(sed -n 's|^    \(helm package .*\) acme/charts$|\1|p' "$REPO/deploy/docs/$guide")
     (cd "$REPO" && eval "${command:?} ${1@Q}/charts")
     printed_blocks $guide yaml 'As a container' >>"$1/Chart.yaml"
-    printed_blocks $guide gotemplate 'As a container' |
-        sed "s/csi.acme.example/hostpath.csi.k8s.io/; s/acme-plugin/hostpath/
-            /^# Your CSIDriver/r $REPO/tests/cluster/cases/lib/hostpath.yaml" >"$1/templates/hostpath.yaml"
+    print_hostpath_template |
+        sed 's/csi.acme.example/hostpath.csi.k8s.io/; s/acme-plugin/hostpath/
+            /^# Your CSIDriver/r /dev/stdin' <(printed_blocks $guide gotemplate 'As a container') >"$1/templates/hostpath.yaml"
 }
 
 await_vendor() { kubectl -n "$1-system" rollout status "daemonset/$1-node" --timeout=300s >/dev/null; }
