@@ -216,10 +216,10 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
                                      .deployments = deployments};
     dc_autojson json_t *status = plan_move(s, move, &f, err);
 
-    if (status && !s->settings->name && is_already_moved(s->settings, status, claims)) {
-        cli_notify(s, "the PVCs have already been moved there. To copy them again, add --name");
-        return 0;
-    }
+    if (status && !s->settings->name && is_already_moved(s->settings, status, claims))
+        return cli_print_result(
+            s->settings->output, NULL,
+            "the PVCs have already been moved there. To copy them again, add --name", err);
     (void)cli_require_restore_role(s, dc_json_at(move, "spec.target"), &found);
     if (cli_collect_failure(s, &found, err) != 0 || check_quotas(s, status, err) != 0 ||
         cli_check_fit(s, move, json_object_get(status, "volumes"), &f, err) != 0)
