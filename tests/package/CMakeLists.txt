@@ -2,9 +2,10 @@
 # Tests of what users install. Each script is one test, and exits with 77 if it cannot run on this machine. A test
 # named SCRIPT-VERSION compares the current version with that release.
 set(older_releases library-0.1.0 library-0.2.0 library-0.3.0 library-0.4.0 library-0.5.0
-    journals-0.1.0 journals-0.2.0 journals-0.3.0 journals-0.4.0 journals-0.5.0)
-foreach(name IN ITEMS ${older_releases} library-0.6.0 journals-0.6.0 agent chart images manifests monitoring openshift debian
-        fips grpc hardening holes-0.6.0 installers plugin reduced workflows clone dockerfile release)
+    journals-0.1.0 journals-0.2.0 journals-0.3.0 journals-0.4.0 journals-0.5.0
+    backups-0.1.0 backups-0.2.0 backups-0.3.0 backups-0.4.0 backups-0.5.0)
+foreach(name IN ITEMS ${older_releases} library-0.6.0 journals-0.6.0 backups-0.6.0 agent chart images manifests monitoring
+        openshift debian fips grpc hardening holes-0.6.0 installers plugin reduced workflows clone dockerfile release)
     string(REPLACE - ";" command ${name})
     add_test(NAME package/${name} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${command})
     set_tests_properties(package/${name} PROPERTIES
