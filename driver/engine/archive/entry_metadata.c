@@ -82,8 +82,11 @@ static bool set_one_id(struct meta_writer *w, const struct meta_place *p, uid_t 
     return sys == 0;
 }
 
-/* Sets as much of a backup's ownership as is allowed, and makes up for the rest. */
-static void set_ids_separately(struct meta_writer *w, const struct meta_place *p,
+/*
+ * Sets as much of a backup's ownership as is allowed, and makes up for the rest. Returns true
+ * if both IDs were set.
+ */
+static bool set_ids_separately(struct meta_writer *w, const struct meta_place *p,
                                struct meta *m)
 {
     const bool has_user =
@@ -91,8 +94,27 @@ static void set_ids_separately(struct meta_writer *w, const struct meta_place *p
 
     if (!has_user && access_replace_user(&m->access))
         m->is_reduced = true;
-    if (!set_one_id(w, p, (uid_t)-1, m->gid) && access_replace_group(&m->access))
+    const bool has_group = set_one_id(w, p, (uid_t)-1, m->gid);
+
+    if (!has_group && access_replace_group(&m->access))
         m->is_reduced = true;
+    return has_user && has_group;
+}
+
+/*
+ * Whether an entry whose owner could not be set lacks something that the user expects. If the
+ * source was on the same file server, the entry may have its recorded owner anyway.
+ */
+static bool is_owner_lost(const struct meta_writer *w, const struct meta_place *p,
+                          const struct meta *m)
+{
+    const bool comes_with_volume = !p->path[0] || strcmp(p->path, "lost+found") == 0;
+    struct stat st;
+
+    if (!w->options->owners && (w->keeps_caller_as_owner || comes_with_volume))
+        return false;
+    return fstatat(p->fd, p->name, &st, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) != 0 ||
+           st.st_uid != m->uid || st.st_gid != m->gid;
 }
 
 /*
@@ -113,11 +135,11 @@ static int set_owner(struct meta_writer *w, const struct meta_place *p, struct m
             return tree_fail_owner(errno, m->uid, m->gid, err);
     }
     m->has_owner = false;
-    w->left->owners += o->owners;
-    if (o->is_volume_copy)
-        set_ids_separately(w, p, m);
-    else /* Set-ID bits would apply to the wrong owner. */
+    if (o->is_volume_copy && set_ids_separately(w, p, m))
+        return 0;
+    if (!o->is_volume_copy) /* Set-ID bits would apply to the wrong owner. */
         m->access.mode &= ~(mode_t)(S_ISUID | S_ISGID);
+    w->left->owners += is_owner_lost(w, p, m);
     return 0;
 }
 
@@ -177,7 +199,9 @@ static int set_xattrs(const struct meta_writer *w, const struct meta_place *p,
     (void)archive_entry_xattr_reset(e);
     for (struct xattr ahead = read_xattr(e); ahead.name;) {
         const struct xattr x = next_unique_xattr(e, &ahead);
-        bool is_set = true;
+        /* Capabilities that a backup's file cannot get count as skipped. */
+        bool is_set = attribute_kind_of(x.name) != ATTRIBUTE_CAPABILITY ||
+                      !w->options->is_volume_copy || w->keeps_caller_as_owner;
 
         if (attribute_wanted(w, x.name, m) &&
             meta_place_set_attribute(p, w->options, x.name, x.value, x.size, &is_set, err) != 0)

@@ -352,9 +352,9 @@ void fill_directory_report(const struct dc_fill *f, struct dc_fill_progress *p)
     dc_sink_archive_counts(f->out.sink, &c);
     const uint64_t reduced = c.access_reduced + d->work.made_private;
     if (c.owners_skipped > 0)
-        (void)dc_buf_addf(&note,
-                          "; the owners of %" PRIu64 " files were not kept, " DC_OWNERS_REFUSED,
-                          c.owners_skipped);
+        (void)dc_buf_addf(&note, "; the owners of %" PRIu64 " files were not kept, %s",
+                          c.owners_skipped,
+                          geteuid() == 0 ? DC_OWNERS_REFUSED : "as only root can set them");
     if (reduced > 0)
         (void)dc_buf_addf(&note,
                           "; the permissions of %" PRIu64

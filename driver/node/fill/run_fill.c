@@ -138,17 +138,16 @@ static int check_size(const struct fill_run *r, struct dc_err *err)
                    (unsigned long long)v.progress.image, (unsigned long long)size);
 }
 
-static void report_lost_owners(struct fill_run *r)
+static void report_lost_image_owner(struct fill_run *r)
 {
     struct dc_job_status v;
 
     dc_job_get_status(r->agent->table, r->job, &v);
     if (r->exact && geteuid() != 0)
-        (void)snprintf(
-            v.progress.note, sizeof v.progress.note,
-            "the files belong to user %u, not to their recorded owners: the worker pod does "
-            "not run as root",
-            (unsigned)geteuid());
+        (void)snprintf(v.progress.note, sizeof v.progress.note,
+                       DC_IMAGE_NAME " belongs to user %u, not to its recorded owner: the "
+                                     "worker pod does not run as root",
+                       (unsigned)geteuid());
     else
         (void)snprintf(v.progress.note, sizeof v.progress.note,
                        "the owner and group of " DC_IMAGE_NAME
@@ -204,7 +203,7 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
         dc_image_set_ownership(dir, file->directory, &lacks_owner, err) != 0)
         return -1;
     if (lacks_owner)
-        report_lost_owners(r);
+        report_lost_image_owner(r);
     return 0;
 }
 
@@ -325,8 +324,6 @@ static int fill_tree(struct fill_run *r, bool resume, struct dc_err *err)
         return -1;
     if (!r->archive && allocate_image(r, r->work.path, err) != 0)
         return -1;
-    if (r->exact && geteuid() != 0)
-        report_lost_owners(r);
     return dc_work_directory_end(&r->work, err);
 }
 

@@ -80,7 +80,7 @@ static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_ob
               "[" DC_INDICATION_LOSSY "]");
 }
 
-/* --- Snapshots --- */
+/* --- Snapshots and backups --- */
 
 /* A snapshot that reported the loss when it was taken stays restorable. */
 static bool has_announced_loss(const json_t *snapshot)
@@ -92,6 +92,24 @@ static bool has_announced_loss(const json_t *snapshot)
            dc_json_find(indications, "indication", DC_INDICATION_UNTESTED);
 }
 
+const char *dc_wr_get_left_out(const struct dc_wr_objects *x)
+{
+    /* The annotation of a reused PV is from the time when it was first populated. */
+    return dc_json_bool(x->volume, "reused")
+               ? NULL
+               : dc_json_annotation(x->pv, DC_ANNOTATION_LEFT_OUT);
+}
+
+static void check_new_volume(struct dc_wr_observation *s, const struct dc_wr_objects *x)
+{
+    const char *left_out = dc_wr_get_left_out(x);
+
+    if (left_out)
+        (void)dc_ws_refuse(&s->observed.objection, DC_LOSS_REFUSED,
+                           "PVC %.63s would lose metadata: %.300s. " ADVISE_ACCEPTING,
+                           dc_json_text_or_empty(x->volume, "claimName"), left_out);
+}
+
 void dc_wr_check_metadata_loss(struct dc_wr_observation *s)
 {
     const json_t *snapshot = s->related->snapshot;
@@ -101,6 +119,8 @@ void dc_wr_check_metadata_loss(struct dc_wr_observation *s)
     if (s->observed.not_preserved && snapshot && !has_announced_loss(snapshot))
         (void)dc_ws_refuse(&s->observed.objection, DC_LOSS_REFUSED, "%s. " ADVISE_ACCEPTING,
                            s->observed.not_preserved);
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        check_new_volume(s, &s->objects[i]);
     /* A move that an earlier release has begun is finished. */
     if (!dc_json_bool(s->restore, "status.refusesLosses"))
         return;

@@ -3,6 +3,9 @@
 #pragma once
 #include "restores/restores.h"
 
+/* Returns the metadata that could not be set in the new PV, in ASCII, or NULL. */
+const char *dc_wr_get_left_out(const struct dc_wr_objects *x);
+
 /*
  * Sets s->observed.objection if metadata would be lost, and the user has not accepted that.
  * Needs s->view.

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "restores/definition.h"
+#include "restores/metadata_loss.h"
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -47,12 +48,18 @@ static void record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool re
         (void)dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
 }
 
-/* Only the new PV shows a loss that depends on whether the snapshot's volume still existed. */
+/*
+ * Only the new PV shows a loss that depends on its own storage, or on whether the snapshot's
+ * volume still existed.
+ */
 static void record_loss(json_t *status, const struct dc_wr_objects *x)
 {
     const char *loss = dc_json_annotation(x->pv, DC_ANNOTATION_NOT_PRESERVED);
+    const char *left_out = dc_wr_get_left_out(x);
 
-    if (loss && !dc_json_bool(x->volume, "reused"))
+    if (left_out)
+        (void)dc_json_put(status, "notPreserved", json_sprintf("%.500s", left_out));
+    else if (loss && !dc_json_bool(x->volume, "reused"))
         (void)dc_json_put(status, "notPreserved", json_string(loss));
 }
 

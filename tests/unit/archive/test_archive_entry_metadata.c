@@ -18,11 +18,22 @@
 /* If not 0, setting an attribute fails with this errno. */
 static int no_xattr;
 static bool disk_full;
+static bool refuses_owners;
 
 int __real_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags);
 int __wrap_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags);
 int __wrap_syncfs(int fd);
 int __wrap_fstatvfs(int fd, struct statvfs *ret);
+int __real_fchownat(int fd, const char *name, uid_t uid, gid_t gid, int flags);
+int __wrap_fchownat(int fd, const char *name, uid_t uid, gid_t gid, int flags);
+
+int __wrap_fchownat(int fd, const char *name, uid_t uid, gid_t gid, int flags)
+{
+    if (!refuses_owners)
+        return __real_fchownat(fd, name, uid, gid, flags);
+    errno = EPERM;
+    return -1;
+}
 
 int __wrap_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags)
 {
@@ -123,6 +134,35 @@ TEST(modes_owners_and_times_are_applied)
         archive_run_done(&r);
     }
     (void)umask(before);
+}
+
+TEST(a_backup_counts_only_the_owners_that_differ)
+{
+    const unsigned uid = geteuid(), gid = getegid();
+    struct t_tar t = {0};
+
+    t_tar_add(&t, &(struct t_tar_entry){.name = "./", .type = '5', .mode = 0777, .uid = 9});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "lost+found", .type = '5', .uid = 9});
+    t_tar_pax(&t, "SCHILY.xattr.security.capability", "x", 1);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "same", .uid = uid, .gid = gid});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "user", .uid = uid + 1, .gid = gid});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "group", .uid = uid, .gid = gid + 1});
+    t_tar_end(&t);
+    for (unsigned as_root = 0; as_root < 2; as_root++) {
+        struct archive_run r;
+
+        archive_run_init(&r);
+        r.options.is_volume_copy = true;
+        r.options.owners = as_root;
+        refuses_owners = true;
+        archive_run(&r, t.data, t.len);
+        refuses_owners = false;
+        archive_went_well(&r);
+        assert_int_equal(r.counts.owners_skipped, as_root ? 4 : 2);
+        assert_string_equal(r.counts.first_skipped, "security.capability of same");
+        archive_run_done(&r);
+    }
+    free(t.data);
 }
 
 TEST(directory_metadata_is_applied_after_its_content)

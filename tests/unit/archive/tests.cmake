@@ -12,7 +12,7 @@ foreach(module archive archive_faults archive_gnu archive_entry_metadata archive
 endforeach()
 # The tests wrap these calls to simulate a kernel without openat2(2), and a disk that cannot be flushed.
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
-target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
+target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fchownat -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
 target_link_libraries(test_archive_pack PRIVATE decant_export)
 target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=flistxattr -Wl,--wrap=fgetxattr -Wl,--wrap=pax_header_write -Wl,--wrap=sparse_map_find)
 target_link_options(test_archive_sink PRIVATE -Wl,--wrap=syncfs)

@@ -114,6 +114,19 @@ static const struct scene_case a_lossy_snapshot_must_have_said_so[] = {
 SCENE_TEST(a_lossy_snapshot_must_have_said_so, RESTORE "r.status.notPreserved=owners ",
            describe_objection);
 
+static const struct scene_case a_new_volume_must_have_all_metadata[] = {
+    {"a backup has lost owners", BACKUP "says='lose metadata: owners. To accept'",
+     "LossNotAccepted"},
+    {"the copy of a snapshot has", "says=--accept-loss", "LossNotAccepted"},
+    {"the snapshot has accepted its own loss", ACCEPTS("snapshot"), "LossNotAccepted"},
+    {"the restore accepts it", BACKUP ACCEPTS("r"), ""},
+    {"an undo brings back such a volume", "r.status.volumes.0.reused=true", ""},
+    {"nothing is left out", "new@" DC_ANNOTATION_LEFT_OUT "=null", ""},
+};
+
+SCENE_TEST(a_new_volume_must_have_all_metadata,
+           RESTORE "new@" DC_ANNOTATION_LEFT_OUT "=owners ", describe_objection);
+
 #define BY_POD                                                                               \
     MOVE "r.status.refusesLosses=true r.spec.move={'size':'2Gi'} "                           \
          "p.kind=PersistentVolumeClaim p.metadata={'name':'prime-copy','namespace':'decant-" \

@@ -593,6 +593,8 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
      "new:Delete"},
     {"a reused PV keeps its record", WAITING OLD_RETAINED LOSSY VOLUME "reused=true", ""},
     {"the copy has lost metadata", WAITING LOSSY, "notPreserved=owners"},
+    {"the new PV lacks some", WAITING "new@" DC_ANNOTATION_LEFT_OUT "=ACLs",
+     "notPreserved=ACLs"},
     {"an assumed loss remains", WAITING "r.status.notPreserved=owners", ""},
     {"an exact backup disproves it",
      WAITING "r.status.notPreserved=owners new@" DC_ANNOTATION_EXACT_BACKUP "=yes",

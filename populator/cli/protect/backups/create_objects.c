@@ -15,6 +15,7 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "catalogue/catalogue.h"
+#include "cli/common/confirm.h"
 #include "cli/common/manifests.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
@@ -58,6 +59,7 @@ struct creation {
     unsigned conflicts;
     bool has_conflicting_claim;
     bool continues_earlier_run;
+    bool has_lost_metadata; /* A populated PVC lacks owners, ACLs or extended attributes. */
     /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
     enum copy_exit code;
 };
@@ -494,6 +496,18 @@ struct watched {
     int64_t progress_s;
 };
 
+static void report_populated_pvc(struct creation *c, const json_t *claim,
+                                 const json_t *population)
+{
+    const char *left_out = dc_json_str(population, "status.leftOut");
+
+    report_object(c, claim, "filled");
+    if (!left_out || !dc_is_owned_by(population, claim))
+        return;
+    cli_notify(&c->session, "PVC %s has lost metadata: %s", name_of(claim), left_out);
+    c->has_lost_metadata = true;
+}
+
 /* Poll one PVC and print its progress. Sets *ret_moved if the PVC has made progress. */
 static int poll_pvc(struct creation *c, const char *name, struct watched *w, bool *ret_moved,
                     struct dc_err *err)
@@ -509,9 +523,13 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
         return -1;
     if (!claim || !cli_claim_read(claim, population, dc_clock_wall_ms(), &is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s was deleted or replaced", name);
-    w->populated = dc_json_text_is(claim, "status.phase", "Bound");
-    if (w->populated && cli_check_populated(&c->session, claim, err) != 0)
+    const bool is_bound = dc_json_text_is(claim, "status.phase", "Bound");
+
+    if (is_bound && cli_check_populated(&c->session, claim, err) != 0)
         return -1;
+    /* The Population can lag behind the PVC, and reports losses once it has succeeded. */
+    w->populated = is_bound && (!dc_is_owned_by(population, claim) ||
+                                dc_json_text_is(population, "status.phase", "Succeeded"));
     if (!w->populated && cli_claim_has_failed(&is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s has failed (%s): %s", name, is.reason,
                        is.message);
@@ -530,7 +548,7 @@ static int poll_pvc(struct creation *c, const char *name, struct watched *w, boo
     w->progress_s = is.progress_s;
     w->done = DC_MAX(w->done, is.done);
     if (w->populated)
-        report_object(c, claim, "filled");
+        report_populated_pvc(c, claim, population);
     return 0;
 }
 
@@ -665,6 +683,19 @@ static enum cli_progress check_recovery(void *arg, struct dc_buf *state, struct 
     return CLI_FAILED;
 }
 
+static int check_metadata(const struct creation *c, struct dc_err *err)
+{
+    dc_autojson json_t *spec = json_object();
+
+    cli_set_accepted_losses(&c->cluster, NULL, spec);
+    if (!c->has_lost_metadata || (dc_get_accepted_losses(spec) & DC_LOSS_METADATA))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "%s is recovered in namespace %s, but its files have lost metadata. To "
+                   "accept that, add --accept-loss MetadataNotPreserved",
+                   c->objects->backup, c->ns);
+}
+
 static int await_recovery(struct creation *c, struct dc_err *err)
 {
     dc_autofree struct watched *all =
@@ -679,7 +710,9 @@ static int await_recovery(struct creation *c, struct dc_err *err)
         "The recovery continues in the cluster, unless you delete the objects "
         "that it created. To follow it:\n  kubectl decant status -w %s\n",
         c->session.kubectl_options);
-    return cli_wait(&c->session, check_recovery, &p, 0, err) == CLI_DONE ? 0 : -1;
+    return cli_wait(&c->session, check_recovery, &p, 0, err) == CLI_DONE
+               ? check_metadata(c, err)
+               : -1;
 }
 
 /* --- Running the recovery --- */

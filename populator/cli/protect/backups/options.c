@@ -146,6 +146,9 @@ OPTION(recovery_salvage, salvage, FLAG, "salvage", NULL,
 OPTION(keep_existing, keep_existing, FLAG, "keep-existing", NULL,
        "Leave objects that exist with other contents unchanged, and continue. An existing "
        "PVC or Import is still an error.");
+OPTION(accept_loss, cluster.accepted_losses, LIST, "accept-loss", "NAMES",
+       "With MetadataNotPreserved, succeed even if owners, ACLs or extended attributes cannot "
+       "be restored.");
 OPTION(print, print, FLAG, "print", NULL,
        "Print the objects instead of creating them. No cluster is needed.");
 OPTION(patience, cluster.stall_timeout_s, U64, "patience", "SECONDS",
@@ -214,9 +217,9 @@ static const struct {
                          ONE_BACKUP,
                          {&recovery_ns, &storage_class, &bucket_url, &recovery_secret,
                           &recovery_ca_config_map, &recovery_key_secret, &create_secrets,
-                          &recovery_salvage, &keep_existing, &print, &cli_option_no_wait,
-                          &cli_option_watch_anyway, &patience, &cli_option_timeout,
-                          &source_namespace, BUCKET, VERSIONS, CLUSTER}},
+                          &recovery_salvage, &keep_existing, &accept_loss, &print,
+                          &cli_option_no_wait, &cli_option_watch_anyway, &patience,
+                          &cli_option_timeout, &source_namespace, BUCKET, VERSIONS, CLUSTER}},
 };
 
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s)

@@ -16,6 +16,7 @@
 #include "catalogue/lineage.h"
 #include "chain/losses.h"
 #include "chain/manifests_header.h"
+#include "cli/common/confirm.h"
 #include "cli/common/text_output.h"
 #include "cli/protect/backups/create_objects.h"
 #include "cli/protect/backups/recovered_claims.h"
@@ -460,7 +461,7 @@ static int check_options(const struct backups_settings *s, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "--print cannot be combined with --keep-existing");
     if (object && dc_object_url_normalize(DC_STORE_S3, object, url, err) != 0)
         return dc_wrap(err, "--bucket-url");
-    return 0;
+    return cli_check_accepted_losses(&s->cluster, err);
 }
 
 /*
