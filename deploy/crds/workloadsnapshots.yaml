@@ -625,7 +625,8 @@ spec:
                     The Ready condition reports whether the snapshot can be restored. Scheduled reports whether a
                     schedule has a recent, complete snapshot. Reconciling is present while work is in progress, and
                     Stalled after a failure.
-                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again. Queued is
+                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again, and is
+                    False while a failed post-snapshot hook may have left them frozen. Queued is
                     True while other volumes on the same node are copied first.
                   items:
                     type: object

@@ -12,6 +12,8 @@
 
 /* A condition of snapshots and restores: the pods that were Ready are Ready again. */
 #define DC_WORKLOAD_READY "WorkloadReady"
+/* Its reason if a snapshot has not stopped the workload, but may have left it frozen. */
+#define DC_POST_HOOK_FAILED "PostHookFailed"
 /* The reason of that condition while its status is Unknown. */
 #define DC_PODS_STARTING "PodsStarting"
 /* The reason for which an operation fails between two groups of pods. */

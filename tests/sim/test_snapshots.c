@@ -472,16 +472,65 @@ static void a_hook_fails(void)
     assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
 }
 
+static bool reports_freeze(const json_t *snapshot)
+{
+    const json_t *condition = dc_json_condition(sim_latest(snapshot), "WorkloadReady");
+
+    return dc_json_text_is(condition, "status", "False") &&
+           strstr(dc_json_text_or_empty(condition, "message"), "thawed: pod b");
+}
+
 static void a_thaw_fails(void)
 {
     create_pods(false)->jammed_until_ms = sim_now() + 90 * SIM_SECOND;
     const json_t *s = take_snapshot("s", OF_ALL, "");
 
     sim_within(20 * SIM_SECOND, has_ended(s));
+    sim_require_if_calm(reports_freeze(s));
     await_release(s, 110 * SIM_SECOND);
+    sim_require_if_calm(!dc_json_condition(sim_latest(s), "WorkloadReady"));
     assert_true(!sim_is_calm() ||
                 (has_reason(s, "Ready") && has_indication(s, "PostHookFailed") &&
                  sim_events(s, "PostHookFailed") == 1));
+}
+
+/* I25. The pod is thawed by hand, which makes `fsfreeze --unfreeze` fail from then on. */
+static const json_t *give_up_thaw(void)
+{
+    struct sim_guest *b = create_pods(false);
+
+    sim_allow_faults(false);
+    b->jammed_until_ms = UINT64_MAX;
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_await(has_reason(s, "Ready"));
+    b->frozen = false;
+    sim_run_for(SIM_HOUR);
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_run_for(SIM_MINUTE);
+    assert_true(reports_freeze(s) && !sim_has_finalizer(sim_latest(s), THAW_FINALIZER));
+    b->jammed_until_ms = 0;
+    return s;
+}
+
+static void a_later_snapshot_ends_the_report_of_a_freeze(void)
+{
+    const json_t *s = give_up_thaw();
+
+    await_release(take_snapshot("other", "kind: Pod, name: a", ""), LIMIT_MS);
+    assert_true(reports_freeze(s));
+    (void)take_snapshot("next", OF_ALL, "");
+    sim_await(!dc_json_condition(sim_latest(s), "WorkloadReady"));
+}
+
+static void deleting_the_pods_ends_the_report_of_a_freeze(void)
+{
+    const json_t *s = give_up_thaw();
+
+    sim_delete(sim_get(DC_KUBE_POD, NS, "a"));
+    sim_delete(sim_get(DC_KUBE_POD, NS, "b"));
+    sim_await(!dc_json_condition(sim_latest(s), "WorkloadReady"));
 }
 
 static void hooks_are_not_allowed(void)
@@ -650,6 +699,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_hook_outlasts_its_controller, .max_runs = 2),
     SCENARIO(a_hook_fails, .max_runs = 3),
     SCENARIO(a_thaw_fails, .max_runs = 4),
+    SCENARIO(a_later_snapshot_ends_the_report_of_a_freeze, .max_runs = 1),
+    SCENARIO(deleting_the_pods_ends_the_report_of_a_freeze, .max_runs = 1),
     SCENARIO(hooks_are_not_allowed, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(thaws_at_its_limit, .max_runs = 2),
     SCENARIO(freezes_a_vm, .max_runs = 8),

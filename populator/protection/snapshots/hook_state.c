@@ -56,6 +56,11 @@ bool dc_ws_target_may_freeze(const struct dc_ws_target *t)
     return t->pre_runs || t->post_began_ms < t->doubt_until_ms;
 }
 
+bool dc_ws_target_depends_on_post_hook(const struct dc_ws_target *t)
+{
+    return t->has_pre && !t->post_may_fail && t->pre != DC_WS_HOOK_FAILED;
+}
+
 bool dc_ws_target_is_pending(const struct dc_ws_target *t)
 {
     return t->has_post && t->wanted == DC_WS_WANT_THAWED &&
@@ -108,8 +113,7 @@ static int64_t get_retry_timeout(const struct dc_ws_target *t, enum dc_ws_hook_r
         return RETRY_LOST_MS;
     if (!t->has_pre)
         return result == DC_WS_HOOK_DENIED ? 0 : RETRY_UNFROZEN_MS;
-    return t->post_may_fail || t->pre == DC_WS_HOOK_FAILED ? RETRY_UNFROZEN_MS
-                                                           : RETRY_FROZEN_MS;
+    return dc_ws_target_depends_on_post_hook(t) ? RETRY_FROZEN_MS : RETRY_UNFROZEN_MS;
 }
 
 static void retry_post_hook(struct dc_ws_target *t, enum dc_ws_hook_result result,

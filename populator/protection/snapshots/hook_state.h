@@ -83,5 +83,7 @@ void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_hook_result result
  * began.
  */
 bool dc_ws_target_may_freeze(const struct dc_ws_target *t);
+/* Returns true if the target may be frozen for as long as its post hook does not succeed. */
+bool dc_ws_target_depends_on_post_hook(const struct dc_ws_target *t);
 /* Returns true if a post hook is running or still has to run. */
 bool dc_ws_target_is_pending(const struct dc_ws_target *t);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/stop_names.h"
 #include "schedules/snapshot_losses.h"
 
 static const char *const phases[] = {
@@ -201,12 +202,10 @@ static bool has_unreported_failure(const struct dc_ws_freeze *f)
 
 static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 {
-    add_source_indication(p, "PostHookFailed",
-                          "%s: %s. Decant retries while status.pendingThaws lists it. Check "
-                          "that the workload is not still frozen",
-                          f->is_vm ? "the file systems could not be thawed"
-                                   : "a post-snapshot hook failed",
-                          f->ran.post_text);
+    add_source_indication(
+        p, DC_POST_HOOK_FAILED, "%s: %s. Decant retries while status.pendingThaws lists it",
+        f->is_vm ? "the file systems could not be thawed" : "a post-snapshot hook failed",
+        f->ran.post_text);
 }
 
 /*

@@ -476,8 +476,24 @@ static void summarize_post_hook(const struct target *t, struct dc_ws_hook_summar
     if (!s->is_stuck || s->pre_runs)
         return;
     sum->post_text = t->post.text;
+    if (dc_ws_target_depends_on_post_hook(s))
+        sum->frozen_text = t->post.text;
     if (sum->post != DC_WS_HOOK_RUNNING)
         sum->post = DC_WS_HOOK_FAILED;
+}
+
+static bool has_thawed(const struct dc_ws_runs *all)
+{
+    bool has_run = false;
+
+    for (size_t i = 0; i < all->n; i++) {
+        const struct dc_ws_target *s = &all->targets[i].state;
+
+        if ((s->needs_thaw || s->is_stuck) && dc_ws_target_depends_on_post_hook(s))
+            return false;
+        has_run |= s->wanted == DC_WS_WANT_THAWED;
+    }
+    return has_run;
 }
 
 void dc_ws_summarize_hooks(const struct dc_ws_runs *all, struct dc_ws_hook_summary *ret)
@@ -491,6 +507,7 @@ void dc_ws_summarize_hooks(const struct dc_ws_runs *all, struct dc_ws_hook_summa
         all->wanted == DC_WS_WANT_THAWED ? DC_WS_HOOK_SUCCEEDED : DC_WS_HOOK_NOT_STARTED;
     ret->expired = all->expired;
     ret->pending = is_pending(all);
+    ret->has_thawed = has_thawed(all);
     for (size_t i = 0; i < all->n; i++) {
         summarize_pre_hook(&all->targets[i], ret);
         summarize_post_hook(&all->targets[i], ret);

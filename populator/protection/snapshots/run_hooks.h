@@ -29,8 +29,8 @@ struct dc_ws_runner {
 };
 
 /*
- * A summary of one snapshot's hooks. Strings are "" when absent, and valid until the event loop
- * runs again.
+ * A summary of one snapshot's hooks. Strings are "" when absent, unless stated otherwise, and
+ * valid until the event loop runs again.
  */
 struct dc_ws_hook_summary {
     enum dc_ws_hook_result pre; /* The worst result among the pre hooks that must succeed. */
@@ -41,6 +41,9 @@ struct dc_ws_hook_summary {
     /* Describe the hook that failed or is still running. */
     const char *pre_text, *post_text;
     const char *ignored_text; /* The error of a pre hook that is allowed to fail. */
+    /* The error of a failing thaw that may leave its pod or VM frozen. Otherwise NULL. */
+    const char *frozen_text;
+    bool has_thawed; /* Thaws have run, and all that end a freeze have succeeded. */
 };
 
 /*

@@ -11,10 +11,12 @@
 #include "base/num.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/stop_names.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
+#include "snapshots/failed_thaw.h"
 #include "snapshots/live/live_status.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
@@ -172,7 +174,7 @@ static void observe_freeze(const json_t *snapshot, int64_t now_ms,
         .thawed = json_object_get(status, "frozenSeconds") != NULL,
         .limit_s = dc_json_int(snapshot, "spec.freezeTimeoutSeconds"),
         .pre_indicated = dc_json_find(indications, "indication", "PreHookFailed") != NULL,
-        .post_indicated = dc_json_find(indications, "indication", "PostHookFailed") != NULL,
+        .post_indicated = dc_json_find(indications, "indication", DC_POST_HOOK_FAILED) != NULL,
         .timeout_indicated = dc_json_find(indications, "indication", "QuiesceTimeout") != NULL,
     };
     if (dc_clock_parse(since, &since_ms))
@@ -573,7 +575,7 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     dc_set_status(out, is_made ? dc_steal(status) : NULL);
     if (plan->group_reason)
         dc_add_event(out, DC_KUBE_WARNING, plan->group_reason, "%s", plan->group_text);
-    if (plan->indication && strcmp(plan->indication, "PostHookFailed") == 0)
+    if (plan->indication && strcmp(plan->indication, DC_POST_HOOK_FAILED) == 0)
         dc_add_event(out, DC_KUBE_WARNING, plan->indication, "%s", plan->indication_text);
     if (!is_deleting)
         set_ready(v, s->snapshot, plan->reason, plan->message, out);
@@ -736,6 +738,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
     m->marked = m->marked || plan.mark == DC_WS_MARK_FROZEN;
     m->order = choose_hook_command(&s, m, &plan);
     set_status(v, &s, m->runs, &plan, out);
+    dc_ws_report_failed_thaw(v, snapshot, &s.observed.freeze.ran, out);
     dc_wake_in(out, (uint64_t)DC_MAX(plan.wait_s, 0) * 1000);
     /* These status changes affect the next plan, so store them before acting. */
     if (plan.mark == DC_WS_MARK_NOTHING && !plan.indication && !plan.group_reason)

@@ -290,8 +290,11 @@ static void reconcile_readiness(struct dc_view *v, const json_t *operation, void
 static bool needs_readiness_check(const struct dc_runtime_config *config,
                                   const json_t *operation)
 {
+    const json_t *unmet = dc_readiness_find_unmet(operation);
+
     (void)config;
-    return dc_readiness_find_unmet(operation) != NULL;
+    /* Frozen pods can be Ready. snapshots/failed_thaw.c follows them. */
+    return unmet && !dc_json_text_is(unmet, "reason", DC_POST_HOOK_FAILED);
 }
 
 const struct dc_reconciler dc_snapshot_readiness_reconciler = {
