@@ -185,7 +185,7 @@ spec:
                   maxItems: 16
                   items:
                     type: string
-                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, ObjectsMissing, FilesOmitted]
+                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, ObjectsMissing, FilesOmitted, VolumesOmitted]
                   description: >-
                     Losses that neither fail nor degrade this snapshot and its backups. On a schedule, a change
                     applies to its later snapshots. Default: none.
@@ -473,7 +473,7 @@ spec:
                           Rolling: its replicas were stopped one at a time, so the volumes are from different times.
                           MetadataNotPreserved, UntestedStorage: a restore loses file metadata, or may lose it.
                           LiveFiles: files were read while they were in use. NotRestorable: the storage cannot
-                          restore its snapshots.
+                          restore its snapshots. VolumesOmitted: the workload writes to a volume that is not a PVC.
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
                           InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;

@@ -185,6 +185,26 @@ static void snapshots_other_kinds_of_workload(void)
     assert_true(is_group_field(one, "reason", "OneVolume"));
 }
 
+/* I29. */
+static void refuses_to_omit_a_volume_with_data(void)
+{
+    (void)sim_create_filled_claim(NS, "data", "");
+    (void)sim_create(
+        "{kind: Pod, metadata: {namespace: " NS ", name: web}, spec: {containers: [{name: c, "
+        "image: none, volumeMounts: [{name: uploads, mountPath: /u}, {name: logs, mountPath: "
+        "/l}]}], volumes: [{name: v, persistentVolumeClaim: {claimName: data}}, {name: logs, "
+        "hostPath: {path: /var/log}}, {name: uploads, hostPath: {path: /srv}}]}}");
+    const json_t *refused = take_snapshot("refused", "kind: Pod, name: web", "");
+    const json_t *accepted =
+        take_snapshot("accepted", "kind: Pod, name: web", "acceptedLosses: [VolumesOmitted]");
+
+    sim_await(has_ended(refused) && has_reason(accepted, "Ready"));
+    assert_true(has_reason(refused, "LossNotAccepted") &&
+                has_message(refused, "contains: uploads.") &&
+                has_message(refused, "snapshot pod/web --accept-loss VolumesOmitted -n " NS));
+    assert_null(dc_json_at(sim_latest(accepted), "status.losses"));
+}
+
 /* I6. */
 static void refuses_invalid_snapshots_immediately(void)
 {
@@ -681,6 +701,7 @@ static const struct sim_neighbour *const neighbours[] = {
 static const struct sim_scenario scenarios[] = {
     SCENARIO(snapshots_a_stateful_set, .max_runs = 4),
     SCENARIO(snapshots_other_kinds_of_workload, .max_runs = 1),
+    SCENARIO(refuses_to_omit_a_volume_with_data, .max_runs = 2),
     SCENARIO(refuses_invalid_snapshots_immediately, .max_runs = 2),
     SCENARIO(continues_without_a_vanished_pvc, .max_runs = 8),
     SCENARIO(a_group_continues_without_a_vanished_pvc, .max_runs = 4),

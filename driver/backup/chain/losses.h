@@ -20,7 +20,8 @@ enum dc_loss {
     DC_LOSS_NOT_RESTORABLE = 1 << 7,
     DC_LOSS_OBJECTS_MISSING = 1 << 8,
     DC_LOSS_FILES_OMITTED = 1 << 9,
-    DC_LOSS_UNKNOWN = 1 << 10, /* A later release has recorded a loss with another name. */
+    DC_LOSS_VOLUMES_OMITTED = 1 << 10,
+    DC_LOSS_UNKNOWN = 1 << 11, /* A later release has recorded a loss with another name. */
 };
 
 /* A copy that cannot be restored must never replace one that can. */

@@ -666,6 +666,7 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot,
          !dc_ws_record_workloads(status, snapshot, f, refusal)))
         return NULL;
     add_hooks_and_indications(status, snapshot, f);
+    dc_ws_indicate_omitted_volumes(status, f->workload);
     add_workload(status, f);
     return dc_steal(status);
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/buf.h"
 #include "base/text/text_list.h"
 #include "runtime/storage/restored_claim.h"
 #include "schedules/pvc_outcome.h"
@@ -14,6 +15,7 @@
 #include "snapshots/expiry.h"
 #include "snapshots/lineage.h"
 #include "snapshots/objects.h"
+#include "workloads/inline_volumes.h"
 
 json_t *dc_ws_add_excluded_volume(json_t *status, const char *name, const char *reason,
                                   const char *fmt, ...)
@@ -50,6 +52,28 @@ void dc_ws_indicate_partial(json_t *status)
         (void)dc_json_append(
             status, "sourceIndications",
             json_pack("{ss so}", "indication", "PartialSnapshot", "message", message));
+}
+
+void dc_ws_indicate_omitted_volumes(json_t *status, const json_t *workload)
+{
+    dc_autobuf struct dc_buf names = DC_BUF(200);
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "excludedVolumes"), i, item) {
+        const char *name = dc_json_text_or_empty(item, "name");
+
+        if (dc_json_text_is(item, "reason", DC_PVC_NOT_A_CLAIM) &&
+            dc_workload_stores_data_in(workload, name))
+            (void)dc_buf_addf(&names, "%s%.63s", names.len > 0 ? ", " : "", name);
+    }
+    if (names.len > 0)
+        (void)dc_json_append(
+            status, "sourceIndications",
+            json_pack("{ss so}", "indication", "VolumesOmitted", "message",
+                      json_sprintf("the workload can write to volumes that are not PVCs, and "
+                                   "that no snapshot contains: %s. Keep their data in a PVC",
+                                   names.data)));
 }
 
 /* --- PVCs that had data --- */

@@ -12,6 +12,8 @@ json_t *dc_ws_add_excluded_volume(json_t *status, const char *name, const char *
 
 /* Sets the PartialSnapshot indication if the status lacks data that its workload has. */
 void dc_ws_indicate_partial(json_t *status);
+/* Adds the loss VolumesOmitted if the workload keeps data in a volume that is not a PVC. */
+void dc_ws_indicate_omitted_volumes(json_t *status, const json_t *workload);
 
 /*
  * Returns a new array of the names of the PVCs whose data is in a snapshot or backup with the

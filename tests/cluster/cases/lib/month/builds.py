@@ -86,7 +86,7 @@ class Builds(Team):
 
     def create_pvcs(self):
         share = self.create_static_pv("share", {"accessModes": ["ReadOnlyMany"], "storageClassName": "", "volumeMode": "Filesystem",
-                                                "hostPath": {"path": "/var/lib/acknowledged"}})
+                                                "hostPath": {"path": "/var/log/acknowledged"}})
         self.create(make_pvc("data", make_disk_spec(LARGEST_MIB)), make_pvc("unused", make_disk_spec()),
                     make_pvc("scratch", make_disk_spec(), labels=EXCLUDED), make_pvc("share", share, labels=EXCLUDED),
                     self.share_volume("shared", "decant-wffc"), self.share_volume("legacy", ""))

@@ -60,7 +60,7 @@ class DatabaseTeam(Team):
 
     def render_template(self):
         spec = make_postgres_pod(self.pvc, INITIALIZE + START + WRITE, LEDGER=self.name)
-        spec["volumes"].append({"name": "acknowledged", "hostPath": {"path": "/var/lib/acknowledged"}})
+        spec["volumes"].append({"name": "acknowledged", "hostPath": {"path": "/var/log/acknowledged"}})
         spec["containers"][0]["volumeMounts"].append({"name": "acknowledged", "mountPath": "/acknowledged"})
         return {"metadata": {"labels": {"app": "db"}}, "spec": spec}
 

@@ -27,7 +27,7 @@ class Ledger:
 
     def read_acknowledged(self):
         """The pod appends each committed row to a file on its node. The last line may be incomplete."""
-        texts = [path.read_text() for path in CLUSTER.glob(f"*/lib/acknowledged/{self.file}")]
+        texts = [path.read_text() for path in CLUSTER.glob(f"*/log/acknowledged/{self.file}")]
         return {int(line) for text in texts for line in text.split("\n")[:-1] if line}
 
     def get_required(self):
