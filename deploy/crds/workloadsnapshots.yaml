@@ -527,6 +527,7 @@ spec:
                         description: Name of the VolumeSnapshotClass. Not set for members of a VolumeGroupSnapshot.
                       creationTime: {type: string, format: date-time, description: When the VolumeSnapshot was taken.}
                       readyToUse: {type: boolean, description: Whether the VolumeSnapshot is ready to use.}
+                      deletedWithVolume: {type: boolean, description: The storage has deleted the snapshot together with the PVC's volume.}
                       restoreSize: {type: string, maxLength: 64, description: Minimum size of a restored volume.}
                       error: {type: string, maxLength: 32768, description: Latest error of the VolumeSnapshot.}
                       claim:

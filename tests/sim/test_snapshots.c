@@ -294,6 +294,25 @@ static void warns_when_its_volume_is_deleted(void)
     sim_require_if_calm(sim_events(snapshot, "SourceVolumeDeleted") == 1);
 }
 
+/* I23. */
+static void is_lost_with_its_volume(void)
+{
+    (void)sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+                    "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": 'false'}}}");
+    create_claims();
+    remove_group_class();
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_await(has_message(s, "lasts only as long as PVC a"));
+    sim_delete(sim_get(DC_KUBE_PVC, NS, "b"));
+    sim_await(has_reason(s, "SourceVolumeDeleted") && has_message(s, "PVC b"));
+    const json_t *volumes = dc_json_at(sim_latest(s), "status.volumes");
+
+    assert_false(dc_json_bool(sim_latest(s), "status.readyToUse"));
+    assert_true(dc_json_bool(json_array_get(volumes, 0), "readyToUse") &&
+                dc_json_bool(json_array_get(volumes, 1), "deletedWithVolume"));
+}
+
 /* I11: a VolumeSnapshot that is recreated with the same name and labels has later data. */
 static void reports_a_deleted_volume_snapshot(void)
 {
@@ -706,6 +725,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(continues_without_a_vanished_pvc, .max_runs = 8),
     SCENARIO(a_group_continues_without_a_vanished_pvc, .max_runs = 4),
     SCENARIO(fails_at_its_deadline, .max_runs = 3),
+    SCENARIO(is_lost_with_its_volume, .max_runs = 2),
     SCENARIO(warns_when_its_volume_is_deleted, .max_runs = 1),
     SCENARIO(reports_a_deleted_volume_snapshot, .max_runs = 1),
     SCENARIO(takes_a_group_snapshot, .max_runs = 12),

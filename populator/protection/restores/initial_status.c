@@ -20,6 +20,7 @@
 #include "schedules/scheduled_snapshot.h"
 #include "schedules/snapshot_losses.h"
 #include "snapshots/lineage.h"
+#include "snapshots/source_volumes.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
 
@@ -101,7 +102,12 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
             "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
             "kubectl get workloadsnapshots -n %s",
             name, dc_namespace(snapshot));
-    if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
+    /* check_claims() refuses only the PVCs whose snapshots were deleted with their volume. */
+    const bool is_usable =
+        dc_json_bool(snapshot, "status.readyToUse") ||
+        dc_json_text_is(dc_json_condition(snapshot, "Ready"), "reason", DC_WS_SOURCE_DELETED);
+
+    if (!is_usable || dc_json_is_deleting(snapshot))
         return dc_ws_refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
@@ -278,8 +284,17 @@ static bool check_claims(const json_t *status, const struct name_mapping *n,
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
         const char *old = dc_json_text_or_empty(taken, "claimName");
 
-        if (is_volume_selected(status, n, taken) &&
-            !check_claim(f, json_object_get(status, "workloads") != NULL, old,
+        if (!is_volume_selected(status, n, taken))
+            continue;
+        if (dc_json_bool(taken, "deletedWithVolume"))
+            return dc_ws_refuse(r, "SnapshotNotReady",
+                                "the storage has deleted the snapshot of PVC %s together with "
+                                "its volume. %s",
+                                old,
+                                json_array_size(n->volumes) > 1
+                                    ? "Select other PVCs with claimNames (--pvc)"
+                                    : "Restore a backup instead");
+        if (!check_claim(f, json_object_get(status, "workloads") != NULL, old,
                          rename_claim(workload, n, old, name), r))
             return false;
     }

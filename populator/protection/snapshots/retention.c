@@ -80,7 +80,7 @@ const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, siz
     json_array_foreach (taken[i].succeeded ? taken[i].volumes : NULL, v, volume) {
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
-        if (!has_later_copy(taken, n, i, claim) &&
+        if (!dc_json_bool(volume, "deletedWithVolume") && !has_later_copy(taken, n, i, claim) &&
             !dc_json_strings_contain(taken[i].kept_in_bucket, claim) &&
             !has_outlived_ttl(taken, n, i))
             return claim;

@@ -12,14 +12,13 @@
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/stop_names.h"
-#include "runtime/storage/traits.h"
-#include "runtime/storage/volume_snapshots.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
 #include "snapshots/failed_thaw.h"
 #include "snapshots/live/live_status.h"
 #include "snapshots/loss_policy.h"
 #include "snapshots/objects.h"
+#include "snapshots/source_volumes.h"
 #include "snapshots/storage_indications.h"
 #include "snapshots/tracking_bases.h"
 #include "snapshots/uncaptured_pvcs.h"
@@ -471,46 +470,6 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
                                                                : "failed");
 }
 
-static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
-                                    const json_t *volume_snapshot)
-{
-    const json_t *content =
-        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
-                    dc_json_str(volume_snapshot, "status.boundVolumeSnapshotContentName"));
-    const json_t *class = dc_view_get(v, DC_KUBE_STORAGECLASS, NULL,
-                                      dc_json_str(item, "claim.spec.storageClassName"));
-    const char *driver = dc_json_text_or_empty(content, "spec.driver");
-    const struct dc_storage_traits traits =
-        dc_former_volume_traits(driver, false, class, dc_view_all(v, DC_KUBE_CSIDRIVER));
-
-    return !traits.snapshots_outlive_volume && dc_is_snapshot_source_deleted(v, content);
-}
-
-/*
- * Kubernetes does not notice when a driver deletes snapshots with their volume. The snapshot
- * stays ready, because it may have survived, and may then be the only copy.
- */
-static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
-                                   struct dc_ws_plan *plan, struct dc_outcome *out)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item) {
-        if (!may_be_lost_with_volume(v, item,
-                                     dc_view_get(v, DC_KUBE_SNAPSHOT, dc_namespace(snapshot),
-                                                 dc_json_str(item, "volumeSnapshotName"))))
-            continue;
-        (void)snprintf(plan->message, sizeof plan->message,
-                       "the volume of PVC %s was deleted, and its driver may have deleted the "
-                       "snapshot with it. Test a restore before you rely on this snapshot",
-                       dc_json_text_or_empty(item, "claimName"));
-        if (!strstr(dc_json_text_or_empty(find_condition(snapshot), "message"), plan->message))
-            dc_add_event(out, DC_KUBE_WARNING, "SourceVolumeDeleted", "%s", plan->message);
-        return;
-    }
-}
-
 static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct snapshot_state *m,
                            struct dc_outcome *out)
 {
@@ -549,7 +508,7 @@ static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct sna
  * For a snapshot that is being deleted, updates only what a restarted controller needs in order
  * to thaw.
  */
-static void set_status(const struct dc_view *v, const struct observation *s,
+static void set_status(struct dc_view *v, const struct observation *s,
                        const struct dc_ws_runs *runs, const struct dc_ws_plan *plan,
                        struct dc_outcome *out)
 {
@@ -560,6 +519,7 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms);
 
     dc_ws_report_pending_thaws(runs, status);
+    dc_ws_record_deleted_sources(v, s->snapshot, status);
     if (plan->mark == DC_WS_MARK_NOTHING)
         dc_ws_record_live_action(status, plan->action, v->now);
     if (plan->action == DC_WS_GROUP_NAME && s->named)
@@ -734,7 +694,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
     else
         dc_ws_plan_next(&s.observed, &plan);
     if (plan.ready)
-        warn_of_deleted_volume(v, snapshot, &plan, out);
+        dc_ws_check_source_volumes(v, snapshot, &plan, out);
     m->marked = m->marked || plan.mark == DC_WS_MARK_FROZEN;
     m->order = choose_hook_command(&s, m, &plan);
     set_status(v, &s, m->runs, &plan, out);

@@ -138,6 +138,7 @@ static const struct dc_storage_traits drivers[] = {
     {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
      .safe_direct_mode = DC_TRAIT_NO, .encrypts_with_luks = true, DISK_SNAPSHOTS,
      .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
+     .dependent_snapshots = "snap://", /* The other types of snapshot are backups. */
      .sources.outlive_volume = "longhorn-manager: syncVolume deletes them",
      .sources.max_snapshots = "longhorn-manager: MaxSnapshotNum",
      .sources.restores = "longhorn-manager: CreateVolume, verifyDataSourceForVolumeCreation",
@@ -169,7 +170,7 @@ static const struct dc_storage_traits drivers[] = {
      */
     {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs",
      .prefers_volume_clones = true, DISK_SNAPSHOTS, DIRECT, .lifetime = DC_LOST_WITH_NODE,
-     .restores_same_size = true,
+     .restores_same_size = true, .dependent_snapshots = "",
      .sources.outlive_volume = "zfs-localpv: buildVolumeDestroyArgs destroys them",
      .sources.restores = "zfs-localpv: pkg/driver/controller.go"},
     /* Mayastor connects in NodeStageVolume to the publish context's URI. */

@@ -121,6 +121,11 @@ struct dc_storage_traits {
     bool snapshots_cross_zones;
     /* Deleting a volume leaves its snapshots usable for writable restores. */
     bool snapshots_outlive_volume;
+    /*
+     * Deleting a volume is known to delete the snapshots whose handle has this prefix, which
+     * can be "". Otherwise NULL.
+     */
+    const char *dependent_snapshots;
     /* How many snapshots one volume can have by default. 0 if no limit is known. */
     unsigned max_snapshots;
     /*

@@ -141,6 +141,11 @@ static void override_snapshots(const json_t *object, struct dc_storage_traits *t
         object, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
     t->snapshots_outlive_volume = dc_get_bool_annotation(
         object, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
+    if (t->snapshots_outlive_volume)
+        t->dependent_snapshots = NULL;
+    else if (!t->dependent_snapshots &&
+             dc_annotation_equals(object, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "false"))
+        t->dependent_snapshots = "";
     t->restores_at_once = !dc_get_bool_annotation(object, DC_ANNOTATION_BACKGROUND_RESTORES,
                                                   !t->restores_at_once);
     t->restores_slowly =

@@ -73,6 +73,20 @@ TEST(valid_annotations_override)
                      DC_LOSSY);
 }
 
+static const char *find_dependent_snapshots(const char *driver, const char *outlive)
+{
+    return with_annotation(driver, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, outlive)
+        .dependent_snapshots;
+}
+
+TEST(only_a_source_or_an_annotation_shows_that_snapshots_go_with_their_volume)
+{
+    assert_null(find_dependent_snapshots(UNKNOWN, ""));
+    assert_string_equal(find_dependent_snapshots(UNKNOWN, "false"), "");
+    assert_string_equal(find_dependent_snapshots("driver.longhorn.io", "false"), "snap://");
+    assert_null(find_dependent_snapshots("driver.longhorn.io", "true"));
+}
+
 TEST(invalid_annotations_are_ignored)
 {
     assert_int_equal(with_annotation(EBS, DC_ANNOTATION_OUTLIVES_NODES, "no").lifetime,

@@ -25,6 +25,10 @@
 #define OF_CLAIMS                                                  \
     SNAPSHOT("\"kind\":\"PersistentVolumeClaim\",\"selector\":{}", \
              VOLUME("a") "," VOLUME("b"), "")
+#define WITH_LOST_B                                                                          \
+    "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"reason\":\"SourceVolumeDeleted\"}]," \
+    "\"volumes\":[" VOLUME("a") ",{\"claimName\":\"b\",\"deletedWithVolume\":true,"          \
+                                "\"volumeSnapshotName\":\"vs-b\",\"claim\":{\"spec\":{}}}]}}"
 #define RUNS        "{\"spec\":{\"replicas\":2}}"
 #define STOPPED     "{\"spec\":{\"replicas\":0}}"
 #define CLAIM(name) "[{\"metadata\":{\"name\":\"" name "\"},\"spec\":{}}]"
@@ -96,7 +100,11 @@ TEST(each_target_gets_its_pvc_names_or_a_refusal)
          OTHER(SET, FAILED, "logs"), "data-db-0 logs "},
         {"another restore uses other PVCs", "{" ALL_CLAIMS "}", NULL, OF_CLAIMS, NULL, NULL,
          NULL, OTHER(ALL_CLAIMS, AT_WORK, "c"), "a b "},
+        {"another PVC's snapshot is lost", PVC("a"), NULL, WITH_LOST_B, NULL, NULL, NULL, NULL,
+         "a "},
         /* Refused. */
+        {"the snapshot was deleted with its volume", "{" ALL_CLAIMS "}", NULL, WITH_LOST_B,
+         NULL, NULL, NULL, NULL, "SnapshotNotReady"},
         {"no snapshot", "{" SET "}", NULL, NULL, NULL, NULL, NULL, NULL, "SnapshotNotFound"},
         {"the snapshot is not ready", "{" SET "}", NULL, "{\"status\":{}}", NULL, NULL, NULL,
          NULL, "SnapshotNotReady"},
