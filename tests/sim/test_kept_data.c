@@ -232,6 +232,55 @@ static void an_unused_pv_is_freed_when_the_agents_are_back(void)
     sim_await(sim_copies("friday") == 0);
 }
 
+/* Saves etcd when the copy of a restore is complete, and nothing is replaced yet. */
+static const json_t *save_etcd_during_a_restore(void)
+{
+    prepare();
+    const json_t *snapshot = take_snapshot("monday", "name: data", "");
+
+    sim_set_content(get_claim(), "friday");
+    const json_t *operation = start_restore(sim_text(
+        "snapshotName: %s, target: {kind: PersistentVolumeClaim}", sim_name(snapshot)));
+
+    sim_await(dc_json_at(json_array_get(dc_json_at(sim_latest(operation), "status.volumes"), 0),
+                         "volumeName"));
+    sim_save_etcd();
+    sim_allow_faults(true);
+    return operation;
+}
+
+static void cancel_while_the_controller_is_down(const json_t *operation)
+{
+    sim_delete(operation);
+    sim_start_controller(NULL);
+    sim_await(!sim_latest(operation));
+    sim_run_for(SIM_HOUR);
+}
+
+/* I20. */
+static void a_forgotten_restore_can_be_cancelled(void)
+{
+    const json_t *operation = save_etcd_during_a_restore();
+
+    await_success(operation);
+    sim_set_content(get_claim(), "orders");
+    sim_run_for(5 * SIM_MINUTE);
+    sim_stop_controller();
+    sim_restore_etcd();
+    cancel_while_the_controller_is_down(operation);
+    assert_int_equal(sim_copies("orders"), 1);
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 2);
+}
+
+static void an_unused_copy_is_freed_after_a_restart(void)
+{
+    const json_t *operation = save_etcd_during_a_restore();
+
+    sim_stop_controller();
+    cancel_while_the_controller_is_down(operation);
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 1);
+}
+
 /* --- The quota --- */
 
 static const json_t *start_move(const char *claim)
@@ -290,6 +339,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_forgotten_undo_can_be_repeated),
     SCENARIO(a_forgotten_undo_outlasts_silent_agents),
     SCENARIO(an_unused_pv_is_freed_when_the_agents_are_back),
+    SCENARIO(a_forgotten_restore_can_be_cancelled),
+    SCENARIO(an_unused_copy_is_freed_after_a_restart),
     SCENARIO(moves_stay_within_the_quota),
 };
 

@@ -88,7 +88,7 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
 }
 
 /*
- * An undo reserves the PV before it creates the PVC, so the record is under way by then.
+ * A restore reserves the PV before it creates the PVC, so the record is under way by then.
  * Nothing deletes the storage of a static PV without CSI, and the controller may not patch it.
  */
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)

@@ -240,6 +240,7 @@ static void begin_restore(struct dc_view *v, const json_t *restore,
             : DC_WR_LISTING_READY;
     json_t *status = NULL;
 
+    s->memory.was_begun_here = true;
     if (listing == DC_WR_LISTING_MISSING)
         create_listing(restore, &f, s, &refusal, out);
     else if (listing == DC_WR_LISTING_AWAITED)

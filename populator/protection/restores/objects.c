@@ -193,6 +193,7 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     const char *lineage =
         dc_json_annotation(json_object_get(volume, "claim"), DC_ANNOTATION_LINEAGE);
     const char *sources = dc_json_str(volume, "restoredFrom");
+    const char *copy_uid = dc_json_str(pv, "spec.claimRef.uid");
 
     dc_kube_patch_test_identity(&p, pv, false);
     /* The new PV continues the history of its data. Users can edit the annotation of a PVC. */
@@ -202,6 +203,10 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     if (sources)
         dc_kube_patch_add(&p, json_string(sources), "metadata", "annotations",
                           DC_WR_ANNOTATION_RESTORED_FROM);
+    /* This makes the agents record the swap; see claims/handovers/reused_volumes.h. */
+    if (copy_uid && !dc_json_annotation(pv, DC_WR_ANNOTATION_REPLACED))
+        dc_kube_patch_add(&p, json_string(copy_uid), "metadata", "annotations",
+                          DC_WR_ANNOTATION_REPLACED);
     dc_kube_patch_test(&p, json_deep_copy(dc_json_at(pv, "spec.claimRef")), "spec", "claimRef");
     dc_kube_patch_replace(
         &p, make_claim_ref(restore, dc_json_text_or_empty(volume, "claimName"), NULL), "spec",
@@ -209,19 +214,38 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     return finish_patch(&p);
 }
 
+/* claims/handovers/replaced_volumes.c frees such a PV, unless an agent has recorded its use. */
+static void give_up_volume(struct dc_kube_patch *p, const json_t *pv, const char *claim_uid)
+{
+    char claim[DC_CLAIM_TEXT_SIZE];
+
+    dc_patch_annotation(p, pv, DC_ANNOTATION_KEPT, dc_kept_reasons[DC_KEPT_MAYBE_USED].name);
+    dc_patch_annotation(p, pv, DC_ANNOTATION_KEPT_FOR, dc_format_claim_ref(pv, claim));
+    dc_patch_annotation(p, pv, DC_WR_ANNOTATION_REPLACED, claim_uid);
+    dc_patch_annotation(p, pv, DC_ANNOTATION_GIVEN_UP, DC_GIVEN_UP_BY_USER);
+    dc_patch_annotation(p, pv, DC_ANNOTATION_RECLAIM_POLICY, "Delete");
+    dc_set_original_policy(p, "Retain");
+}
+
 /*
  * Kubernetes never deletes a PV that is merely reserved, so such a PV gets a claimRef with a
  * UID that no PVC has.
  */
 json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volume,
-                                      const json_t *pv, struct dc_permit permit)
+                                      const json_t *pv, struct dc_permit permit,
+                                      bool asks_agents)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    const bool is_reserved = dc_json_text_is(pv, "spec.claimRef.uid", "");
 
     dc_kube_patch_test_identity(&p, pv, true);
-    if (!dc_allow_deletion(&p, pv, permit))
+    if (permit.may_delete && asks_agents)
+        give_up_volume(&p, pv,
+                       is_reserved ? get_restore_uid(restore)
+                                   : dc_json_str(pv, "spec.claimRef.uid"));
+    else if (!dc_allow_deletion(&p, pv, permit))
         dc_mark_volume_kept(&p, pv, permit.keep_reason, "");
-    if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
+    if (is_reserved)
         dc_kube_patch_replace(&p,
                               make_claim_ref(restore, dc_json_text_or_empty(volume, "copyName"),
                                              get_restore_uid(restore)),

@@ -45,10 +45,12 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv);
 /*
  * Builds a patch that makes Kubernetes delete the PV once its temporary PVC is gone. If the
- * permit forbids that, the PV is released and recorded as kept.
+ * permit forbids that, the PV is released and recorded as kept. With `asks_agents`, it is
+ * deleted only if the agents have no record that a user's PVC has had it.
  */
 json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volume,
-                                      const json_t *pv, struct dc_permit permit);
+                                      const json_t *pv, struct dc_permit permit,
+                                      bool asks_agents);
 
 /* Builds the workload from status.workload, in the restore's namespace. */
 json_t *dc_wr_build_workload(const json_t *restore);

@@ -319,7 +319,10 @@ static bool is_available(const struct dc_wr_observation *s, const json_t *volume
             dc_json_text_is(ref, "name", dc_json_text_or_empty(volume, "claimName")));
 }
 
-/* A restore of etcd can hide that the WorkloadRestore finished, and the new PV was used. */
+/*
+ * A restore of etcd can hide that the WorkloadRestore finished, and the new PV was used. The
+ * agents know that too, and are asked later; see dc_wr_build_pv_deletion_patch().
+ */
 static struct dc_permit judge_new_volume(const struct dc_wr_observation *s,
                                          const struct dc_wr_objects *x, bool is_handed_over)
 {
@@ -364,7 +367,8 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
     /* A reserved PV that may contain the user's data stays reserved for the user's PVC. */
     ret->volume.set_aside =
         (!taken && !x->permit.may_release) || dc_json_annotation(x->pv, DC_ANNOTATION_KEPT);
-    ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
+    ret->volume.dropped =
+        taken && dc_json_text_is(x->pv, POLICY, "Delete") && s->observed.memory->was_begun_here;
 }
 
 /* Returns the namespace's Imports or Clones, whichever kind populates the temporary PVCs. */

@@ -177,6 +177,8 @@ struct dc_wr_memory {
         DC_WR_ROLE_AWAITED,
         DC_WR_ROLE_MISSING,
     } role;
+    /* This process has begun the restore, so no restore of etcd hides an earlier outcome. */
+    bool was_begun_here;
     bool has_stuck_copy;
     /* The fence has been up, or a move has waited for its checks, for too long. */
     bool is_overdue;

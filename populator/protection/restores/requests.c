@@ -34,13 +34,14 @@ static struct dc_evidence build_deletion_evidence(const json_t *restore)
 
 /* --- Volumes --- */
 
-static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objects *x,
-                                 enum dc_wr_step step)
+static json_t *make_volume_patch(const struct dc_wr_observation *s,
+                                 const struct dc_wr_objects *x, enum dc_wr_step step)
 {
     if (step == DC_WR_RESERVE)
-        return dc_wr_volume_reserve_patch(restore, x->volume, x->pv);
+        return dc_wr_volume_reserve_patch(s->restore, x->volume, x->pv);
     if (step == DC_WR_DELETE_NEW_PV || step == DC_WR_KEEP_NEW_PV)
-        return dc_wr_build_pv_deletion_patch(restore, x->volume, x->pv, x->permit);
+        return dc_wr_build_pv_deletion_patch(s->restore, x->volume, x->pv, x->permit,
+                                             !s->observed.memory->was_begun_here);
     return dc_wr_volume_policy_patch(x->pv, "Retain");
 }
 
@@ -80,7 +81,7 @@ static void add_step_requests(struct dc_outcome *out, const struct dc_wr_observa
                         dc_wr_build_final_pvc(s->restore, x->volume), out);
     } else if (step != DC_WR_STEP_UNKNOWN) {
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
-                    make_volume_patch(s->restore, x, step));
+                    make_volume_patch(s, x, step));
     }
 }
 

@@ -97,6 +97,7 @@ static inline void observe_restore(struct scene *s, struct dc_wr_observation *re
     memory = (struct dc_wr_memory){
         .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,
         .updated = dc_json_bool(s->objects, "memory.updated"),
+        .was_begun_here = !dc_json_bool(s->objects, "memory.restarted"),
         .has_stuck_copy = dc_json_bool(s->objects, "memory.stuck")};
     (void)snprintf(memory.undo_refusal, sizeof memory.undo_refusal, "%s",
                    dc_json_text_or_empty(s->objects, "memory.refusal"));
