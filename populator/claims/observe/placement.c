@@ -12,6 +12,7 @@
 #include "decant/cleanup.h"
 #include "observe/clone.h"
 #include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/operation_copy.h"
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
 /* KubeVirt sets this label to the VM's UID on its DataVolumes, and their PVCs inherit it. */
@@ -180,6 +181,7 @@ struct volume_choice {
     const struct dc_observation *s;
     const json_t *rejected; /* Maps each node to its number of provisioning failures. */
     const json_t *near;     /* A PV that the new volume should be placed next to, or NULL. */
+    const json_t *pod_spec; /* That of the workload that will use the volume, or NULL. */
     const json_t *spares;   /* The PVs of usable spares, whose nodes are preferred, or NULL. */
     unsigned pod_max;       /* The most PVCs that are assumed to belong to one pod. */
     struct dc_tally_groups groups;
@@ -263,6 +265,30 @@ static bool has_spare(const struct volume_choice *c, const json_t *node)
     return false;
 }
 
+/* Returns the pod or VM spec of the workload that this PVC is being restored for, or NULL. */
+static const json_t *find_restored_pod_spec(struct dc_view *view, const json_t *claim)
+{
+    return dc_json_at(dc_find_operation_copy(view, claim, DC_KUBE_WORKLOADRESTORE).operation,
+                      "status.workload.spec.template.spec");
+}
+
+static bool accepts_workload(const json_t *pod_spec, const json_t *node)
+{
+    const char *only = dc_json_str(pod_spec, "nodeName");
+
+    return pod_spec && (!only || strcmp(only, dc_name(node)) == 0) &&
+           dc_placement_allows(pod_spec, node) &&
+           dc_node_availability(node, pod_spec) <= DC_NODE_CORDONED;
+}
+
+/* Any node on which the workload may run is better than those on which it may not. */
+static unsigned rank_availability(const struct volume_choice *c, const json_t *node)
+{
+    return accepts_workload(c->pod_spec, node)
+               ? dc_node_availability(node, c->pod_spec)
+               : DC_NODE_TAINTED + dc_node_availability(node, c->s->placement);
+}
+
 static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, bool has_agent)
 {
     const struct volume_choice *c = arg;
@@ -279,7 +305,7 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
         c->stays && away,
         !is_near, /* Outranks taints, since the workload has run on that node. */
         !joins,   /* All volumes of a pod must be reachable from one node. */
-        dc_node_availability(node, c->s->placement),
+        rank_availability(c, node),
         rejections + dc_entry_has_failed_on(c->s->entry, name),
         dc_tally_count(tally, c->groups.id[OF_SET], name),
         get_count(c->set_in_zone, get_zone(node)),
@@ -321,6 +347,7 @@ static const char *choose_for_volume(struct dc_view *view, const struct dc_entry
      */
     struct volume_choice choice = {
         .near = near,
+        .pod_spec = find_restored_pod_spec(view, s->claim),
         .spares = e->cache.awaits_local_copy ? NULL : s->cache.spares,
         .pod_max = is_declared ? UINT_MAX : POD_CLAIMS_MAX,
         .s = s,
@@ -364,7 +391,8 @@ void dc_place_volume(struct dc_view *view, struct dc_entry *e,
         return;
     const json_t *near = find_near_volume(view, s);
     o->agents.new_unusable = dc_node_availability(node, s->placement) != DC_NODE_USABLE &&
-                             !(near && dc_volume_fits_node(near, node));
+                             !(near && dc_volume_fits_node(near, node)) &&
+                             !accepts_workload(find_restored_pod_spec(view, s->claim), node);
     o->agents.new_elsewhere = !reaches_source(s, node);
     if (o->origin.node[0] && !o->agents.new_elsewhere)
         o->origin.node = name;

@@ -194,6 +194,38 @@ TEST_WITH(annotations_keep_pvcs_together_or_apart, setup, observe_teardown)
     assert_string_equal(place_noted(w, "lone", DC_ANNOTATION_NEAR_CLAIM, "missing"), "a2");
 }
 
+/* `name` is that of a restore and of its temporary PVC. */
+static const char *place_restored(struct observe_world *w, const char *name,
+                                  const char *pod_spec)
+{
+    put(w, DC_KUBE_WORKLOADRESTORE,
+        "{'metadata':{'namespace':'ns','name':'%s','uid':'r-%s'},'status':{'workload':{'spec':{"
+        "'template':{'spec':%s}}}}}",
+        name, name, pod_spec);
+    put(w, DC_KUBE_PVC,
+        "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','ownerReferences':[{'kind':"
+        "'WorkloadRestore','name':'%s'}],'annotations':{'" DC_ANNOTATION_IMMEDIATE
+        "':'true'}},'spec':{'storageClassName':'fast'}}",
+        name, name, name);
+    return observe(w, name).new_node;
+}
+
+#define ON_A3 "'nodeSelector':{'host':'a3'}"
+
+TEST_WITH(a_restored_volume_goes_where_its_workload_may_run, setup, observe_teardown)
+{
+    struct observe_world *w = *state;
+
+    put_node(w, "a3", CONTROL_PLANE);
+    assert_string_equal(
+        place_restored(w, "w", "{" ON_A3 ",'tolerations':[{'operator':'Exists'}]}"), "a3");
+    assert_false(observe(w, "w").new_unusable);
+    assert_string_equal(place_restored(w, "x", "{'nodeName':'a2'}"), "a2");
+    assert_string_equal(place_restored(w, "y", "{'nodeSelector':{'host':'a2'}}"), "a2");
+    /* The pod could run nowhere, so the usual order applies. */
+    assert_string_not_equal(place_restored(w, "z", "{" ON_A3 "}"), "a3");
+}
+
 /* One PVC is bound, one is being populated, and the scheduler has placed one. */
 TEST_WITH(a_new_controller_finds_the_existing_placements, setup, observe_teardown)
 {
