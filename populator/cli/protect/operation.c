@@ -321,6 +321,43 @@ static bool report_if_blocked(struct cli_operation *p, const json_t *object)
     return true;
 }
 
+static const char *get_status_kind(const struct cli_operation *p)
+{
+    return p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot";
+}
+
+static bool replaces_any_pvc(const json_t *restore)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume)
+        if (dc_json_at(volume, "replacedUID"))
+            return true;
+    return false;
+}
+
+static void set_interrupt_message(struct cli_operation *p, const json_t *object)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+    const char *options = p->session.kubectl_options;
+    const bool is_restore = p->kind == DC_KUBE_WORKLOADRESTORE;
+    const bool replaces = is_restore && replaces_any_pvc(object);
+
+    cli_set_interrupt_message(
+        &p->session,
+        "%s %s continues in the cluster%s.\n"
+        "To wait for it, run: kubectl decant status %s/%s -w %s\n"
+        "%s:\n  kubectl delete %s %s %s\n",
+        r->kind, p->name, replaces ? ", and will replace the target's volumes" : "",
+        get_status_kind(p), p->name, options,
+        p->is_move   ? "To cancel it, which does not undo the PVCs that it has moved"
+        : replaces   ? "Until it starts to replace the volumes, you can cancel it with"
+        : is_restore ? "Until it has copied the data, you can cancel it with"
+                     : "To cancel it",
+        r->plural, p->name, options);
+}
+
 static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_operation *p = arg;
@@ -340,6 +377,7 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     }
     const json_t *condition = dc_json_condition(object, p->condition);
 
+    set_interrupt_message(p, object);
     announce_changes(p, object);
     if (has_ended(object) || dc_json_has_condition(object, p->condition))
         return follow_workload(p, object, condition, state, err);
@@ -356,30 +394,6 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     return CLI_WAITS;
 }
 
-static const char *get_status_kind(const struct cli_operation *p)
-{
-    return p->kind == DC_KUBE_WORKLOADRESTORE ? "workloadrestore" : "workloadsnapshot";
-}
-
-static void set_interrupt_message(struct cli_operation *p, const char *name)
-{
-    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
-    const char *options = p->session.kubectl_options;
-    const bool is_restore = p->kind == DC_KUBE_WORKLOADRESTORE;
-
-    cli_set_interrupt_message(
-        &p->session,
-        "%s %s continues in the cluster%s.\n"
-        "To wait for it, run: kubectl decant status %s/%s -w %s\n"
-        "%s:\n  kubectl delete %s %s %s\n",
-        r->kind, name, is_restore ? ", and will replace the target's volumes" : "",
-        get_status_kind(p), name, options,
-        p->is_move   ? "To cancel it, which does not undo the PVCs that it has moved"
-        : is_restore ? "Until it starts to replace the volumes, you can cancel it with"
-                     : "To cancel it",
-        r->plural, name, options);
-}
-
 /* Waits for the operation, which the command has created or joined. */
 static int await_operation(struct cli_operation *p, const json_t *object, bool *ret_failed,
                            struct dc_err *err)
@@ -391,7 +405,7 @@ static int await_operation(struct cli_operation *p, const json_t *object, bool *
                    get_status_kind(p), p->name, p->session.kubectl_options);
         return 0;
     }
-    set_interrupt_message(p, p->name);
+    set_interrupt_message(p, object);
     *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
     return err->kind == DC_OK ? 0 : -1;
 }
@@ -572,7 +586,7 @@ static bool report_existing(struct cli_operation *p, const char *name, struct dc
                        name, s->kubectl_options) != 0;
     (void)snprintf(p->name, sizeof p->name, "%s", name);
     p->is_move = dc_json_at(object, "spec.move") != NULL;
-    set_interrupt_message(p, name);
+    set_interrupt_message(p, object);
     return cli_report_progress(s, check_object, p, name, err) == CLI_FAILED;
 }
 
