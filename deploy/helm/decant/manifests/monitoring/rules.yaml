@@ -272,7 +272,7 @@ spec:
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
-            summary: 'Pods that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} stopped are not Ready again'
+            summary: 'Pods that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} stopped or froze are not Ready again'
             description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantSnapshotFailed
           expr: >-
@@ -573,7 +573,7 @@ spec:
           labels: {severity: critical, scope: cluster}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
-            summary: '{{ $value }} snapshots, restores or moves have stopped pods that are not Ready again'
+            summary: '{{ $value }} snapshots, restores or moves have stopped or frozen pods that are not Ready again'
             description: kubectl decant status -A shows which.
         - alert: DecantKeptVolumesPileUp
           expr: >-

@@ -249,7 +249,7 @@ spec:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   description: Spec of the Imports that read the backup.
-                notPreserved: {type: string, maxLength: 512, description: "File metadata that the storage's snapshots may lose. If set, the undo snapshot does not expire."}
+                notPreserved: {type: string, maxLength: 512, description: "File metadata that the new volumes lack, or that the storage's snapshots may lose. If set, the undo snapshot does not expire."}
                 alreadyMoved:
                   type: array
                   maxItems: 256

@@ -185,7 +185,7 @@ spec:
                   maxItems: 16
                   items:
                     type: string
-                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, ObjectsMissing, FilesOmitted]
+                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, ObjectsMissing, FilesOmitted, VolumesOmitted]
                   description: >-
                     Losses that neither fail nor degrade this snapshot and its backups. On a schedule, a change
                     applies to its later snapshots. Default: none.
@@ -473,7 +473,7 @@ spec:
                           Rolling: its replicas were stopped one at a time, so the volumes are from different times.
                           MetadataNotPreserved, UntestedStorage: a restore loses file metadata, or may lose it.
                           LiveFiles: files were read while they were in use. NotRestorable: the storage cannot
-                          restore its snapshots.
+                          restore its snapshots. VolumesOmitted: the workload writes to a volume that is not a PVC.
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
                           InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;
@@ -527,6 +527,7 @@ spec:
                         description: Name of the VolumeSnapshotClass. Not set for members of a VolumeGroupSnapshot.
                       creationTime: {type: string, format: date-time, description: When the VolumeSnapshot was taken.}
                       readyToUse: {type: boolean, description: Whether the VolumeSnapshot is ready to use.}
+                      deletedWithVolume: {type: boolean, description: The storage has deleted the snapshot together with the PVC's volume.}
                       restoreSize: {type: string, maxLength: 64, description: Minimum size of a restored volume.}
                       error: {type: string, maxLength: 32768, description: Latest error of the VolumeSnapshot.}
                       claim:
@@ -625,7 +626,8 @@ spec:
                     The Ready condition reports whether the snapshot can be restored. Scheduled reports whether a
                     schedule has a recent, complete snapshot. Reconciling is present while work is in progress, and
                     Stalled after a failure.
-                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again. Queued is
+                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again, and is
+                    False while a failed post-snapshot hook may have left them frozen. Queued is
                     True while other volumes on the same node are copied first.
                   items:
                     type: object
