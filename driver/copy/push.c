@@ -8,7 +8,6 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "age/age.h"
@@ -475,14 +474,12 @@ static void capture_directory(const struct push_command *c, struct dc_push_spec 
 {
     dc_autoclose int dir = open(c->s->source, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const int64_t now_s = dc_clock_wall_ms() / 1000;
-    struct statvfs fs;
 
-    if (dir < 0 || !is_push_to_chain(c->s) || fstatvfs(dir, &fs) != 0 ||
+    if (dir < 0 || !is_push_to_chain(c->s) ||
         (dc_fs_has_trait(dir, DC_FS_RELIABLE_CTIME) && syncfs(dir) != 0))
         return;
     spec->capture =
         (struct dc_capture){.time = now_s, .source = dc_capture_hash_id(c->source_id)};
-    spec->may_be_snapshot = fs.f_flag & ST_RDONLY;
 }
 
 static int run_push(struct push_command *c, struct dc_push_spec *spec,

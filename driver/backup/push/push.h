@@ -81,12 +81,13 @@ struct dc_push_spec {
      * push and the next one read everything.
      */
     struct dc_capture capture;
-    /* The source may be a snapshot that is much older than `capture.time`. */
-    bool may_be_snapshot;
     struct dc_changed_units changes;
     uint32_t user; /* Who reads the files, which decides the attributes that are visible. */
     bool reads_everything; /* Even what seems unchanged. */
-    /* No VolumeExport has reserved the directory. See push/ownership/standalone.h. */
+    /*
+     * No VolumeExport has reserved the directory (see push/ownership/standalone.h), or knows
+     * when the source was captured: it may be a snapshot much older than `capture.time`.
+     */
     bool is_standalone;
     /*
      * With `is_standalone`, identifies the disk or directory that is pushed. See

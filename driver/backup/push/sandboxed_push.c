@@ -32,7 +32,7 @@ struct push_parameters {
     struct dc_capture capture;
     struct dc_changed_units changes; /* Its bitmap follows this struct. */
     uint32_t user;
-    bool continues, is_standalone, is_remote, reads_everything, may_be_snapshot;
+    bool continues, is_standalone, is_remote, reads_everything;
     char disk_name[32], source_id[DC_SOURCE_ID_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
@@ -111,7 +111,6 @@ static int push_volume(const struct dc_task_call *call, struct dc_volume_channel
                                 .capture = o->capture,
                                 .changes = o->changes,
                                 .user = o->user,
-                                .may_be_snapshot = o->may_be_snapshot,
                                 .reads_everything = o->reads_everything,
                                 .is_standalone = o->is_standalone,
                                 .source_id = o->source_id,
@@ -234,7 +233,6 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
                                     .capture = spec->capture,
                                     .changes = spec->changes,
                                     .user = spec->user,
-                                    .may_be_snapshot = spec->may_be_snapshot,
                                     .reads_everything = spec->reads_everything,
                                     .is_standalone = spec->is_standalone,
                                     .is_remote = spec->remote_socket != NULL,

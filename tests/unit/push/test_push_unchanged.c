@@ -243,13 +243,14 @@ TEST(a_file_with_recent_timestamps_is_read_again)
     assert_int_equal(munmap(page, 1), 0);
 }
 
-TEST(the_last_changes_in_a_snapshot_of_unknown_age_are_read_again)
+TEST(a_standalone_push_may_be_of_a_snapshot_whose_last_changes_are_read_again)
 {
     struct dc_push_spec spec = make_spec();
 
     make_tree();
     char *page = map_dirty_page("tree/d05/17", 0);
-    spec.may_be_snapshot = true;
+    spec.is_standalone = true;
+    spec.source_id = "tree";
     (void)back_up(0, spec);
     page[0]++;
     assert_int_equal(back_up(1, spec).files_skipped, 0);

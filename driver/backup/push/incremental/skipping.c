@@ -223,8 +223,8 @@ bool dc_skipping_has_failed(struct dc_skipping *s, const struct dc_export_disk *
 
 void dc_skipping_finish(struct dc_skipping *s, struct dc_table_recorder *table)
 {
-    /* A snapshot is at least as new as the last change in it. */
-    if (s->spec->may_be_snapshot)
+    /* Any mount may be a snapshot, which is at least as new as the last change in it. */
+    if (s->spec->is_standalone)
         table->capture.time = DC_MIN(table->capture.time, table->newest_ctime_s);
     s->summary.files_skipped = s->files.counts.skipped;
     s->summary.files_read = table->regular_files - s->files.counts.skipped;
