@@ -319,16 +319,12 @@ void obeys_legal_holds(void)
     sim_await(dc_json_text_is(find_entry(&s, held), "outdated", "it has a legal hold"));
     assert_true(comes_back(held));
 
-    /*
-     * If the credentials cannot read legal holds, Decant finds out when a deletion is refused.
-     */
-    one->has_legal_hold = false;
-    one = memory_bucket_find(bucket, in_folder(held, "manifests.yaml"), "");
-    one->has_legal_hold = sim_bucket_is.hides_holds = true;
+    /* If the credentials cannot read legal holds, any object may have one. */
+    sim_bucket_is.hides_holds = true;
     store(&s);
     sim_await(export_is(s.export, "Scheduled", "AccessDenied"));
     assert_true(comes_back(held));
-    one->has_legal_hold = false;
+    one->has_legal_hold = sim_bucket_is.hides_holds = false;
     sim_await(count_backups(s.export) == 2 && export_is(s.export, "Scheduled", "OnSchedule"));
 }
 

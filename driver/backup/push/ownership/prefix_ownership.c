@@ -635,6 +635,22 @@ static int remove_own_versions(struct removal_state *r, const struct dc_own_vers
     return dc_own_versions_remove(own, r->marker, r->version, &had, err);
 }
 
+/* For legal holds that cannot be read. Only a bucket without Object Lock cannot have any. */
+static int rule_out_legal_holds(const struct removal_state *r, struct dc_err *err)
+{
+    if (dc_lock_check_store(r->prefix, err) != 0 && err->kind != DC_PRECONDITION &&
+        err->kind != DC_DENIED)
+        return -1;
+    const bool lacks_locks = err->kind == DC_PRECONDITION;
+
+    dc_err_clear(err);
+    if (lacks_locks)
+        return 0;
+    return dc_fail(err, DC_DENIED, 0,
+                   "its objects may have legal holds, which these credentials cannot read; "
+                   "allow s3:GetObjectLegalHold");
+}
+
 /*
  * Deletes the owner's versions unless they are protected. Sets *ret_done to false if no version
  * of the marker names the owner.
@@ -671,7 +687,8 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
         ret->keep_reason = protection.is_held ? "it has a legal hold" : "it is locked";
         return 0;
     }
-    if (record_intent(r, w, err) != 0)
+    if ((protection.may_be_held && rule_out_legal_holds(r, err) != 0) ||
+        record_intent(r, w, err) != 0)
         return -1;
     return remove_own_versions(r, &own, &ret->count, err);
 }
