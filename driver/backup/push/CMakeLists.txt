@@ -9,6 +9,6 @@ decant_library(push CONVERSION
         incremental/unchanged_files.c incremental/unchanged_units.c
         live/frame_reader.c live/live_archive.c live/live_blocks.c
         ownership/object_lock.c ownership/owned_versions.c ownership/owner_marker.c ownership/prefix_ownership.c
-        ownership/object_removal.c ownership/standalone.c
+        ownership/object_removal.c ownership/standalone.c ownership/unreadable_target.c
         registry/registry.c registry/registry_call.c
     LINK decant_net decant_registry decant_store decant_chain decant_sandbox)

@@ -184,7 +184,8 @@ static int end_failed_upload(struct dc_bucket_push *p, bool was_resumed, struct 
 
 static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
 {
-    if (choose_part_size(p, err) != 0 || dc_resumable_upload_find(&p->to, err) != 0 ||
+    if ((p->spec->is_standalone && dc_check_target_access(&p->prefix, &p->access, err) != 0) ||
+        choose_part_size(p, err) != 0 || dc_resumable_upload_find(&p->to, err) != 0 ||
         dc_push_check_target(p, err) != 0 || (p->blocks && dc_push_mark_chain(p, err) != 0))
         return -1;
     find_existing_object(p);
@@ -196,6 +197,7 @@ static int push_parts(struct dc_bucket_push *p, struct dc_err *err)
         return -1;
     bool is_checked = false;
     if (process_parts(p, err) != 0 || check_unpublished_file(p, &is_checked, err) != 0 ||
+        dc_push_claim_hidden_chain(p, err) != 0 ||
         dc_resumable_upload_complete(&p->to, p->sent.n, &p->object, err) != 0) {
         return end_failed_upload(p, was_resumed, err);
     }

@@ -70,6 +70,7 @@ struct dc_bucket_push {
         uint64_t examined;  /* The reader's position when it last had no part to hand over. */
     } covered;
     /* For a chain that "decant push" stores. Otherwise zeroed. */
+    enum dc_target_access access;
     struct dc_replaced_backup old;
     struct dc_push_marker marker;
     const char *base; /* The base backup's name with symbolic links resolved, or NULL. */
@@ -109,6 +110,8 @@ int dc_push_read_base(struct dc_bucket_push *p, struct dc_err *err);
 int dc_push_begin_chain(struct dc_bucket_push *p, struct dc_err *err);
 /* Lists the chain's objects in a marker, unless an export has done so. */
 int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err);
+/* Claims and marks a DC_TARGET_HIDDEN. Call it before the upload is completed. */
+int dc_push_claim_hidden_chain(struct dc_bucket_push *p, struct dc_err *err);
 /* Writes the index, which completes the chain. The data object must be stored. */
 int dc_push_end_chain(struct dc_bucket_push *p, struct dc_err *err);
 

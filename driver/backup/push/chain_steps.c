@@ -132,8 +132,22 @@ int dc_push_mark_chain(struct dc_bucket_push *p, struct dc_err *err)
                                         .data = p->blocks,
                                         .since = p->index.n_objects > 1 ? p->base : NULL,
                                         .source = p->spec->source_id,
-                                        .is_tree = p->result.tree};
+                                        .is_tree = p->result.tree,
+                                        .access = p->access};
     return dc_push_marker_begin(&p->marker, err);
+}
+
+/* The ETag list is already final, because these credentials cannot read the data's ETag. */
+int dc_push_claim_hidden_chain(struct dc_bucket_push *p, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf etags = {0};
+
+    if (p->access != DC_TARGET_HIDDEN)
+        return 0;
+    if (dc_build_etag_list(&p->prefix, &p->index, &p->versions, "", &etags, err) != 0 ||
+        dc_claim_hidden_target(&p->prefix, &etags, err) != 0)
+        return -1;
+    return dc_push_marker_settle(&p->marker, err);
 }
 
 static int write_index(struct dc_bucket_push *p, struct dc_buf *ret, struct dc_err *err)
@@ -191,7 +205,7 @@ static int prepare_records(struct dc_bucket_push *p, const struct dc_buf *index,
                            err) != 0)
         return -1;
     if (!p->old.exists)
-        return write_etags(p, r, err);
+        return p->access == DC_TARGET_HIDDEN ? 0 : write_etags(p, r, err);
     if (p->old.etags && dc_pending_write(&p->prefix, r->etags_name, p->old.etags, r->index_id,
                                          r->etags.data, err) != 0)
         return -1;

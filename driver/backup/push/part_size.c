@@ -18,8 +18,7 @@
  */
 #define PARTS_USUAL 5000u
 /* The test has its own name, so that an interrupted one is not taken for the real upload. */
-#define PROBE_ENDING ".decant-probe"
-#define SHA256_OF_X  "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"
+#define SHA256_OF_X "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"
 
 static uint64_t get_part_size(uint64_t max_bytes, unsigned parts)
 {
@@ -43,7 +42,7 @@ static int send_probe(struct dc_resumable_upload *u, struct dc_err *err)
 static int has_few_parts(const struct dc_store_prefix *f, const char *name, bool *ret,
                          struct dc_err *err)
 {
-    dc_autofree char *probe = dc_asprintf("%s" PROBE_ENDING, name);
+    dc_autofree char *probe = dc_asprintf("%s" DC_PROBE_ENDING, name);
     struct dc_resumable_upload u = {.prefix = f, .name = probe};
     const bool wanted_md5 = f->store->wants_md5;
 

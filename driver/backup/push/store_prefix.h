@@ -10,6 +10,9 @@
 #include "store/object.h"
 #include "store/store.h"
 
+/* The extension of the objects and uploads with which a push tests a store. */
+#define DC_PROBE_ENDING ".decant-probe"
+
 /* A prefix within a store. It owns no memory and may be copied. */
 struct dc_store_prefix {
     struct dc_store *store;

@@ -48,7 +48,8 @@ static struct fixture {
     unsigned requests, parts;
     /* This request fails, counted from 1. With `is_killed`, so do all later ones. */
     unsigned fails_at;
-    bool is_killed, denies_deletes;
+    bool is_killed, denies_deletes, denies_reads, denies_lists;
+    enum { CONDITION_WORKS, CONDITION_IGNORED, CONDITION_REFUSED, OVERWRITES_DENIED } condition;
     void (*before_completion)(void), (*before_table)(void);
 } t;
 
@@ -83,6 +84,18 @@ int __wrap_dc_store_open(const struct dc_store_access *access, struct dc_store *
     return dc_store_open_as(&memory_store, access, ret, err);
 }
 
+/* Like Amazon S3, this reveals that an object is missing only to those who may list. */
+static bool is_denied(const struct dc_store_call *c, bool exists)
+{
+    if (c->op == DC_STORE_STAT || c->op == DC_STORE_READ)
+        return exists ? t.denies_reads : t.denies_lists;
+    if (c->op == DC_STORE_LIST || c->op == DC_STORE_LIST_UPLOADS)
+        return t.denies_lists;
+    if (c->op == DC_STORE_WRITE || c->op == DC_STORE_COMPLETE)
+        return exists && t.condition == OVERWRITES_DENIED;
+    return c->op == DC_STORE_DELETE && t.denies_deletes;
+}
+
 static int admit_request(const struct dc_store_call *c, const char *path, struct dc_err *err)
 {
     take_turns();
@@ -90,8 +103,12 @@ static int admit_request(const struct dc_store_call *c, const char *path, struct
         t.before_table();
     if (++t.requests == t.fails_at || (t.is_killed && t.fails_at && t.requests > t.fails_at))
         return dc_fail(err, DC_TIMEOUT, 0, "no answer");
-    if (c->op == DC_STORE_DELETE && t.denies_deletes)
+    if (is_denied(c, memory_bucket_find(&t.bucket, path, "")))
         return dc_fail(err, DC_DENIED, 0, "denied");
+    if (c->if_absent && t.condition == CONDITION_REFUSED)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "not implemented");
+    if (c->if_absent && t.condition == CONDITION_IGNORED)
+        memory_bucket_erase(&t.bucket, path);
     t.parts += c->op == DC_STORE_PART && !dc_ends_with(c->name, DC_CHAIN_TABLE);
     return 0;
 }
@@ -143,7 +160,7 @@ static struct dc_err try_push(const char *directory, const struct backup *b)
         .source_id = b->name,
         .lock.until_s = t.bucket.has_locks ? dc_clock_wall_ms() / 1000 + 3600 : 0,
         .memory_bytes = DC_MIB,
-        .read_back = DC_READ_BACK_ALL,
+        .read_back = t.denies_reads ? DC_READ_BACK_NOTHING : DC_READ_BACK_ALL,
         .stopped = never_stops,
         .check = run_hook,
         .arg = &t.bucket};
@@ -474,6 +491,78 @@ TEST(credentials_that_may_not_delete_can_replace)
     for (unsigned i = 0; i < 3; i++) {
         push("day", i % 2 ? &new : &old);
         (void)check_backup(i % 2 ? &new : &old, false);
+    }
+}
+
+static enum dc_err_kind push_without_reading(const struct backup *b, bool may_list)
+{
+    t.denies_reads = t.denies_deletes = true;
+    t.denies_lists = !may_list;
+    const enum dc_err_kind kind = try_push("day", b).kind;
+
+    t.denies_reads = t.denies_deletes = t.denies_lists = false;
+    return kind;
+}
+
+TEST(write_only_credentials_replace_nothing)
+{
+    for (unsigned i = 0; i < 2 * (OVERWRITES_DENIED + 1); i++) {
+        const struct backup incremental = {.name = "old", .base = "a"};
+
+        push_old_backup(&(struct scenario){.old = incremental});
+        t.condition = i / 2;
+        const bool is_refused_by_store = t.condition == OVERWRITES_DENIED && i % 2 == 0;
+        assert_int_equal(push_without_reading(&new, i % 2),
+                         is_refused_by_store ? DC_DENIED : DC_EXISTS);
+        (void)check_backup(&incremental, false);
+        assert_int_equal(count_objects("/day/disk.zst", true), 0);
+    }
+}
+
+TEST(write_only_credentials_use_a_new_name_if_an_old_backup_would_be_found)
+{
+    for (unsigned i = 0; i < 2 * (OVERWRITES_DENIED + 1); i++) {
+        const bool may_list = i % 2;
+
+        reset_bucket(false, false);
+        t.condition = i / 2;
+        if (!may_list && t.condition != CONDITION_WORKS && t.condition != OVERWRITES_DENIED) {
+            assert_int_equal(push_without_reading(&new, may_list), DC_EXISTS);
+            assert_int_equal(t.parts, 0);
+            continue;
+        }
+        assert_int_equal(push_without_reading(&new, may_list), DC_OK);
+        assert_int_not_equal(push_without_reading(&old, may_list), DC_OK);
+        (void)check_backup(&new, false);
+        assert_int_equal(prune("day", NULL, 0), 0);
+        assert_int_equal(count_objects("/day/", true), 0);
+    }
+}
+
+static void cut_connection(void)
+{
+    fail_request(1, true);
+}
+
+TEST(write_only_credentials_can_repeat_an_interrupted_upload)
+{
+    reset_bucket(false, false);
+    t.before_completion = cut_connection;
+    assert_int_equal(push_without_reading(&new, false), DC_TIMEOUT);
+    fail_request(0, false);
+    assert_int_equal(push_without_reading(&new, false), DC_OK);
+    (void)check_backup(&new, false);
+}
+
+TEST(credentials_that_may_not_list_need_no_conditional_writes)
+{
+    for (unsigned condition = 0; condition < OVERWRITES_DENIED; condition++) {
+        reset_bucket(false, false);
+        t.condition = condition;
+        t.denies_lists = true;
+        push("day", &new);
+        t.denies_lists = false;
+        (void)check_backup(&new, true);
     }
 }
 

@@ -354,6 +354,11 @@ static void add_objects(const struct dc_push_marker *m, struct dc_buf *text)
         (void)snprintf(ending, sizeof ending, "%s" DC_CHAIN_TABLE, stems[stem]);
         dc_marker_add_line(text, DC_MARKER_OBJECT, name_object(f, ending, name));
     }
+    /* The probe remains if the credentials may not delete it. */
+    (void)name_object(f, DC_PROBE_ENDING, name);
+    if (m->access != DC_TARGET_VISIBLE ||
+        (m->earlier && dc_marker_has_object(m->earlier, name)))
+        dc_marker_add_line(text, DC_MARKER_OBJECT, name);
     dc_marker_add_line(text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
 }
 
@@ -407,7 +412,9 @@ static int date_and_write_marker(struct dc_push_marker *m, const char *next_id,
     dc_marker_add_line(&m->text, DC_MARKER_CONTENT, m->is_tree ? "files" : "disk");
     dc_marker_add_line(&m->text, DC_MARKER_SOURCE, m->source);
     dc_marker_add_line(&m->text, MARKER_RUN, m->run);
-    return dc_marker_end(&m->text, err) == 0 ? write_marker(m, next_id, err) : -1;
+    if (dc_marker_end(&m->text, err) != 0)
+        return -1;
+    return m->access == DC_TARGET_HIDDEN ? 0 : write_marker(m, next_id, err);
 }
 
 int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "chain/names.h"
+#include "push/ownership/unreadable_target.h"
 #include "push/replacement.h"
 #include "push/store_prefix.h"
 
@@ -59,6 +60,7 @@ struct dc_push_marker {
     const char *since; /* The base backup, or NULL. */
     const char *source;
     bool is_tree;
+    enum dc_target_access access;
 
     /* --- Set by dc_push_marker_begin() --- */
     bool is_owned;
@@ -68,7 +70,10 @@ struct dc_push_marker {
     struct dc_buf text; /* The text that describes the new backup. */
 };
 
-/* Writes the marker before the upload. An old backup keeps its date and source. */
+/*
+ * Writes the marker before the upload, or only prepares it for a DC_TARGET_HIDDEN. An old
+ * backup keeps its date and source.
+ */
 int dc_push_marker_begin(struct dc_push_marker *m, struct dc_err *err);
 /* Fails with DC_EXISTS if another push has rewritten the marker. Accepts a zeroed struct. */
 int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err);
@@ -77,6 +82,6 @@ int dc_push_marker_check(const struct dc_push_marker *m, struct dc_err *err);
  * backup gets the current time, so that no earlier test result counts for it.
  */
 int dc_push_marker_prepare(struct dc_push_marker *m, const char *index_id, struct dc_err *err);
-/* Drops the old backup's text, after the index was replaced. */
+/* Writes only the new text, after the index was replaced or a hidden target was claimed. */
 int dc_push_marker_settle(const struct dc_push_marker *m, struct dc_err *err);
 void dc_push_marker_done(struct dc_push_marker *m); /* Accepts a zeroed struct. */
