@@ -65,18 +65,20 @@ static void run_stream(void *arg, unsigned index)
     struct dc_live_stream *s = arg;
     struct dc_export_cancel_hook watch = {
         .stopped = is_stopped, .on_listed = record_listed_files, .arg = s};
+    DC_AUTO(moved_files_done) struct moved_files moved;
     struct dc_live_estimate estimate;
     struct dc_err err = {0};
 
     (void)index;
-    if (dc_live_pack_estimate(s->directory, &watch, &estimate, &err) == 0) {
+    moved_files_init(&moved);
+    if (dc_live_pack_estimate(s->directory, &watch, &moved, &estimate, &err) == 0) {
         dc_monitor_lock(&s->monitor);
         s->estimate = estimate;
         dc_monitor_wake_all(&s->monitor);
         dc_monitor_unlock(&s->monitor);
         watch.on_listed = NULL; /* From here on, the frames show the progress. */
-        (void)dc_live_pack_write(s->directory, &watch, &(struct dc_pack_out){put_bytes, s},
-                                 &err);
+        (void)dc_live_pack_write(s->directory, &watch, &moved,
+                                 &(struct dc_pack_out){put_bytes, s}, &err);
     }
     dc_monitor_lock(&s->monitor);
     s->failure = err;

@@ -180,7 +180,7 @@ static void thaw_during_a_slow_upload(void)
 static void degrade_for_a_file_that_keeps_changing(void)
 {
     set_up("");
-    sim_bucket_is.left_out = "files that kept changing (1): busy.log";
+    sim_bucket_is.left_out = "files that moved or kept changing (1): busy.log";
     assert_true(has_loss(await_backup(request_backup()), "FilesOmitted"));
     assert_true(export_says(world.export, "busy.log"));
 }

@@ -13,7 +13,7 @@
 #define DC_LEFT_OUT_SIZE 1024
 /* Stored backups contain these phrases, by which chain/losses.c recognises a loss. */
 #define DC_LEFT_OUT_FILES       "files beside disk.img"
-#define DC_LEFT_OUT_CHANGING    "files that kept changing"
+#define DC_LEFT_OUT_CHANGING    "files that moved or kept changing"
 #define DC_LEFT_OUT_DIRECTORIES "contents of directories"
 #define DC_LEFT_OUT_METADATA    " when it restores a snapshot"
 

@@ -9,4 +9,4 @@ decant_library(archive CONVERSION
         spool.c tar_entries.c tar_header.c tree_fingerprint.c tree_walk.c unpack.c unpack_log.c
         untar_sink.c ustar_block.c virtual_entry.c virtual_tar.c work_directory.c xattrs.c
     LINK decant_base decant_chain decant_sink PkgConfig::ARCHIVE Threads::Threads)
-decant_feature(PROTECTION decant_archive SOURCES live_file.c live_pack.c)
+decant_feature(PROTECTION decant_archive SOURCES live_file.c live_pack.c moved_files.c)

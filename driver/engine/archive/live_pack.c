@@ -34,6 +34,7 @@ struct estimate {
     dev_t dev;
     unsigned fs_traits;
     bool has_image;
+    struct moved_files *moved;
     struct dc_live_estimate total;
 };
 
@@ -56,7 +57,8 @@ static int add_to_estimate(void *arg, struct walk_entry *file, struct dc_err *er
     struct estimate *e = arg;
     const struct stat *st = &file->stat;
 
-    (void)err;
+    if (moved_files_expect(e->moved, st, err) != 0)
+        return -1;
     file->is_entered &= st->st_dev == e->dev;
     e->total.entries++;
     e->total.bytes += USUAL_HEADER;
@@ -69,13 +71,15 @@ static int add_to_estimate(void *arg, struct walk_entry *file, struct dc_err *er
 }
 
 int dc_live_pack_estimate(const char *directory, const struct dc_export_cancel_hook *watch,
-                          struct dc_live_estimate *ret, struct dc_err *err)
+                          struct moved_files *moved, struct dc_live_estimate *ret,
+                          struct dc_err *err)
 {
     struct tree root;
 
     if (tree_open(directory, &root, err) != 0)
         return tree_convert_to_source_error(err);
-    struct estimate e = {.dev = root.dev, .fs_traits = dc_fs_get_traits(root.root)};
+    struct estimate e = {
+        .dev = root.dev, .fs_traits = dc_fs_get_traits(root.root), .moved = moved};
     const struct walk_spec walk = {.root = &root,
                                    .visit = add_to_estimate,
                                    .arg = &e,
@@ -106,6 +110,7 @@ struct live_pack {
     struct hard_links links; /* Positions are offsets in `link_paths`. */
     struct spool link_paths; /* NUL-terminated. */
     struct dc_left_out left;
+    struct moved_files *moved;
     unsigned paused_ms;
     bool has_begun; /* The current entry is neither committed nor discarded. */
     struct live_file file;
@@ -237,7 +242,8 @@ static int pack_current_version(struct live_pack *p, struct walk_entry *file,
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, file->path);
         return 0;
     }
-    if (send_file(p, file, err) != 0)
+    if (send_file(p, file, err) != 0 ||
+        moved_files_mark_visited(p->moved, &file->stat, err) != 0)
         return -1;
     file->is_entered = S_ISDIR(file->stat.st_mode) && file->stat.st_dev == p->root.dev;
     if (S_ISDIR(file->stat.st_mode) && !file->is_entered)
@@ -296,7 +302,7 @@ static int pack_file(void *arg, struct walk_entry *file, struct dc_err *err)
         return -1;
     dc_err_clear(err);
     dc_left_out_add(&p->left, DC_LEFT_CHANGING, NULL, file->path);
-    return 0;
+    return moved_files_mark_visited(p->moved, &file->stat, err);
 }
 
 /* If the whole volume is gone, as when a share is removed, each file seems to be deleted. */
@@ -324,14 +330,16 @@ static int pack_tree(struct live_pack *p, struct dc_err *err)
                                    .reads_ahead = READ_AHEAD_CONTENTS};
     char left_out[DC_LEFT_OUT_SIZE];
 
-    if (tree_walk(&walk, err) != 0 || check_root(&p->root, err) != 0)
+    if (tree_walk(&walk, err) != 0 || check_root(&p->root, err) != 0 ||
+        moved_files_report(p->moved, &p->root, p->watch, &p->left, err) != 0)
         return tree_mark_read_error(err);
     dc_left_out_text(&p->left, left_out);
     return put_frame(p, DC_LIVE_END, left_out, strlen(left_out), err);
 }
 
 int dc_live_pack_write(const char *directory, const struct dc_export_cancel_hook *watch,
-                       const struct dc_pack_out *out, struct dc_err *err)
+                       struct moved_files *moved, const struct dc_pack_out *out,
+                       struct dc_err *err)
 {
     dc_autofree struct live_pack *p = calloc(1, sizeof *p);
 
@@ -340,6 +348,7 @@ int dc_live_pack_write(const char *directory, const struct dc_export_cancel_hook
     if (tree_open(directory, &p->root, err) != 0)
         return tree_convert_to_source_error(err);
     p->out = out;
+    p->moved = moved;
     p->watch = watch;
     p->fs_traits = dc_fs_get_traits(p->root.root);
     p->links.inodes = spool_in_spill_dir(NULL);

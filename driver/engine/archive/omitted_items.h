@@ -11,7 +11,7 @@
 #include "base/volume/volume_content.h"
 
 enum dc_left_kind {
-    DC_LEFT_CHANGING,  /* A file of which a live backup could not read one version. */
+    DC_LEFT_CHANGING,  /* A live backup has missed it, or could not read one version. */
     DC_LEFT_FILE,      /* A file next to a disk.img that is exported alone. */
     DC_LEFT_DIRECTORY, /* The contents of a directory. */
     DC_LEFT_ATTRIBUTE,

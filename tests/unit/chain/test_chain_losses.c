@@ -63,7 +63,7 @@ TEST(a_backup_is_judged_by_its_header_and_indications)
         {"# Left out of a: contents of directories (1): lost+found\n", "", ""},
         {"# Left out of a: contents of directories (2): lost+found, sub\n", "", "FilesOmitted"},
         {"# Left out of a: files beside disk.img (1): key\n", "", "FilesOmitted"},
-        {"# Left out of a: files that kept changing (1): log\n", "", "FilesOmitted"},
+        {"# Left out of a: files that moved or kept changing (1): log\n", "", "FilesOmitted"},
         {"# Left out of a: " LOSSY "\n", "", "MetadataNotPreserved"},
         {"# Left out of a: " LOSSY "\n", "UntestedStorage", "UntestedStorage"},
         /* A recorded verdict already accounts for what the user has accepted. */

@@ -29,6 +29,8 @@
 #include "lib/tool.h"
 #include "push/push.h"
 
+#define CHANGING "files that moved or kept changing"
+
 /* A large file takes READS reads in each of the two passes. */
 enum { SMALL = 3000, READS = 8, LARGE = READS * DC_LIVE_FRAME_MAX };
 static char directory[FIXTURE_DIR], data[2 * LARGE];
@@ -419,7 +421,7 @@ TEST(a_file_that_keeps_changing_is_named_and_degrades_the_backup)
         const struct dc_push_result result = push_live("1", NULL);
 
         assert_int_equal(munmap(sabotage.mapped, sabotage.size), 0);
-        assert_string_equal(result.content.left_out, "files that kept changing (1): m");
+        assert_string_equal(result.content.left_out, CHANGING " (1): m");
         assert_int_equal(
             dc_losses_judge(&(struct dc_copy_facts){.left_out = result.content.left_out,
                                                     .accepted = DC_LOSS_LIVE_FILES}),
@@ -466,8 +468,7 @@ TEST(a_leased_file_is_retried_and_then_named)
         const struct dc_push_result result = push_live("1", NULL);
 
         assert_int_equal(close(leased_file), 0);
-        assert_string_equal(result.content.left_out,
-                            releases ? "" : "files that kept changing (1): m");
+        assert_string_equal(result.content.left_out, releases ? "" : CHANGING " (1): m");
         assert_true(releases || unlink("tree/m") == 0);
         assert_true(is_tree_restored());
     }
@@ -521,7 +522,7 @@ TEST(a_stale_directory_is_listed_again_or_named)
     assert_true(is_tree_restored());
 
     result = push_with_stale_listing(fail_all_listings, false);
-    assert_string_equal(result.content.left_out, "files that kept changing (1): n");
+    assert_string_equal(result.content.left_out, CHANGING " (1): n");
     assert_int_equal(unlink("tree/n/file"), 0);
     assert_true(is_tree_restored());
 
@@ -529,6 +530,69 @@ TEST(a_stale_directory_is_listed_again_or_named)
     assert_string_equal(result.content.left_out, "");
     assert_int_equal(rmdir("out/n"), 0);
     assert_true(is_tree_restored());
+}
+
+/* These run when the root and "b" have been listed, and before "n" and "o" are. */
+static void move_directory_back(void)
+{
+    require(rename("tree/o", "tree/b/album") == 0);
+}
+
+static void move_file_back(void)
+{
+    require(rename("tree/n/file", "tree/b/file") == 0);
+}
+
+static void rename_in_place(void)
+{
+    require(rename("tree/z", "tree/y") == 0);
+}
+
+static void move_into_new_directory(void)
+{
+    require(mkdir("tree/new", 0755) == 0 && rename("tree/z", "tree/new/z") == 0);
+}
+
+static void move_ahead(void)
+{
+    require(rename("tree/a", "tree/o/a") == 0 && rename("tree/z", "tree/o/z") == 0);
+}
+
+static void finish_temporary_file(void)
+{
+    write_to("tree/z", O_APPEND, data, 5);
+    rename_in_place();
+}
+
+/* On ext4, the new file gets the inode number of the deleted one. */
+static void delete_and_create(void)
+{
+    require(unlink("tree/z") == 0);
+    write_to("tree/b/new", 0, data, 5);
+}
+
+TEST(a_file_that_a_move_hides_from_the_walk_is_named)
+{
+    static const struct {
+        void (*change)(void);
+        const char *left_out;
+    } rows[] = {{move_directory_back, CHANGING " (1): b/album"},
+                {move_file_back, CHANGING " (1): b/file"},
+                {rename_in_place, CHANGING " (1): y"},
+                {move_into_new_directory, CHANGING " (1): new/z"},
+                {move_ahead, ""},
+                {finish_temporary_file, ""},
+                {delete_and_create, ""}};
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        make_tree_with_directories();
+        assert_int_equal(mkdir("tree/b", 0755), 0);
+        assert_int_equal(utimensat(AT_FDCWD, "tree/z", (struct timespec[2]){0}, 0), 0);
+        sabotage = (struct sabotage){AFTER_LISTING, 0, 1, rows[i].change, 0, NULL};
+        const struct dc_push_result result = push_live("1", NULL);
+
+        assert_string_equal(result.content.left_out, rows[i].left_out);
+    }
 }
 
 static void change_between_links(void)
