@@ -20,6 +20,7 @@
     X(DEVICE_NODES, "DeviceNodes")             \
     X(DISK, "BackupOfDisk")                    \
     X(FILES, "BackupOfFiles")                  \
+    X(AMBIGUOUS_DISK, "AmbiguousDisk")         \
     X(UNREADABLE, "UnreadableFile")            \
     X(NEEDS_WORKER, "NeedsWorkerPod")          \
     X(READER_UNREACHABLE, "ReaderUnreachable") \

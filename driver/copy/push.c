@@ -222,44 +222,16 @@ static int check_content(const struct copy_settings *s, const struct disk_probe 
     return 0;
 }
 
-/*
- * A single object has no index to record that it is a raw disk, so readers go by its content.
- */
-static int check_lookalike(const struct copy_settings *s, unsigned format, struct dc_err *err)
+/* A directory that contains only disk.img is pushed as that raw disk. */
+static bool is_meant_as_raw_disk(const struct copy_settings *s)
 {
-    if (is_push_to_chain(s) || format == COPY_FILE_QCOW2 || format >= COPY_FILE_TAR)
-        return 0;
-    return dc_fail(
-        err, DC_BAD_INPUT, 0,
-        "%s begins like an image, an archive or text, so it would be misread when it "
-        "is restored. %s",
-        s->source,
-        is_push_to_registry(s) ? "Use --format qcow2"
-                               : "Push it to a URL that ends in " DC_CHAIN_ENDING
-                                 ", which records that it is a raw disk");
-}
-
-/*
- * A directory that contains only disk.img is pushed as that raw disk. Only a single object
- * needs the check, and the push itself refuses a disk's format if there are other files.
- */
-static int check_disk_in_directory(const struct copy_settings *s, unsigned format,
-                                   struct dc_err *err)
-{
-    dc_autofree char *image = dc_xasprintf("%s/" DC_IMAGE_NAME, s->source);
-    struct disk_probe c;
     struct stat st;
 
-    if (is_push_to_chain(s) || format >= COPY_FILE_TAR || lstat(image, &st) != 0 ||
-        !S_ISREG(st.st_mode))
-        return 0;
-    if (probe_disk(image, &c, err) != 0)
-        return -1;
-    return is_raw(&c) ? 0 : check_lookalike(s, format, err);
+    return s->raw_disk || (stat(s->source, &st) == 0 && !S_ISREG(st.st_mode));
 }
 
 /*
- * Probes DISK and sets the spec's format, content, disk_kind and disk_name. *ret_lookalike
+ * Probes DISK and sets the spec's fields for the format and the content. *ret_lookalike
  * means that a file that decant copy refuses is stored as it is, and reading it will require
  * --compression. Fails with DC_BAD_INPUT if the disk could not be restored or the URL's
  * extension would be misleading.
@@ -273,13 +245,10 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 
     if (probe_disk(s->source, &c, err) != 0)
         return -1;
-    const bool is_misleading = (s->raw_disk || c.device) && !is_raw(&c);
     if (s->raw_disk)
         c = (struct disk_probe){.info.format = "raw"};
     if ((format == COPY_FILE_AUTO && choose_format_by_url(s, &c, &format, err) != 0) ||
-        (!is_raw(&c) && check_content(s, &c, format, err) != 0) ||
-        (is_misleading && check_lookalike(s, format, err) != 0) ||
-        check_disk_in_directory(s, format, err) != 0)
+        (!is_raw(&c) && check_content(s, &c, format, err) != 0))
         return -1;
     if (is_push_to_registry(s) && format != COPY_FILE_RAW && format != COPY_FILE_QCOW2)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -292,6 +261,7 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
     spec->disk_name =
         format == COPY_FILE_QCOW2 || is_format(&c, "qcow2") ? "disk.qcow2" : "disk.img";
     spec->disk_kind = is_raw(&c) ? DC_BACKUP_RAW_DISK : DC_BACKUP_IMAGE;
+    spec->refuses_ambiguous_disk = !is_push_to_chain(s) && is_meant_as_raw_disk(s);
     *ret_lookalike = c.err.kind != DC_OK;
     return 0;
 }
@@ -518,12 +488,25 @@ static enum copy_exit get_push_exit_code(const struct dc_err *err)
 {
     enum copy_exit code = copy_exit_code_for_error(err, "raw");
 
+    if (dc_err_problem(err) == DC_PROBLEM_AMBIGUOUS_DISK)
+        return COPY_EXIT_USAGE;
     if (err->kind == DC_DEVICE || err->kind == DC_CHANGED ||
         dc_err_problem(err) == DC_PROBLEM_UNREADABLE)
         return COPY_EXIT_SOURCE;
     if (err->kind == DC_CORRUPT)
         return COPY_EXIT_IMAGE;
     return code == COPY_EXIT_SOURCE || code == COPY_EXIT_IMAGE ? COPY_EXIT_TARGET : code;
+}
+
+static void advise_on_error(const struct copy_settings *s, struct dc_err *err)
+{
+    if (dc_err_problem(err) != DC_PROBLEM_AMBIGUOUS_DISK)
+        dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
+    else if (is_push_to_registry(s))
+        dc_err_append(err, ". Use --format qcow2");
+    else
+        dc_err_append(err, ". Push it to a URL that ends in " DC_CHAIN_ENDING
+                           ", which records that it is a raw disk");
 }
 
 static void print_read_summary(const struct dc_push_result *r)
@@ -649,7 +632,7 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
                         "it unchanged, use: decant copy --compression %s",
                         spec.format == DC_EXPORT_RAW ? "none"
                                                      : dc_export_format_name(spec.format));
-    dc_err_advise(&err, DC_FOR_LOCAL_COMMAND);
+    advise_on_error(s, &err);
     if (err.kind != DC_OK)
         copy_print_line(stderr, "decant push: %s", err.msg);
     copy_print_credentials_hint(&c.to, &err);

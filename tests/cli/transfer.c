@@ -220,6 +220,7 @@ static void start_push(void)
     push.destination = chain.destination = &to;
     push.format = chain.format = get("format", "");
     push.requires_all_files = get_number("all-files", "0");
+    push.refuses_ambiguous_disk = get_number("unambiguous", "0");
     chain.changes_since = get("since", "");
     capture.source_id = get("origin", "");
     capture.time = (int64_t)get_number("captured", "0");

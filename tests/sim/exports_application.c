@@ -486,13 +486,13 @@ static void report_omitted_files(Decant__V1alpha1__ExportStatus *status)
     status->phase = DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED;
 }
 
-void omits_files_only_if_that_is_accepted(void)
+void pushes_with_a_loss_only_if_it_is_accepted(void)
 {
     sim_create_filled_claim(NS, "disk", "monday");
     give_login(NS);
     sim_bucket_is.push_ms = SIM_DAY;
     const json_t *export =
-        create_export(NS, "out", "PersistentVolumeClaim", "disk", to_bucket("disk.qcow2"));
+        create_export(NS, "out", "PersistentVolumeClaim", "disk", to_bucket("disk.img"));
 
     sim_await(export_is(export, "Running", "Pushing"));
     sim_bucket_is.describing_push = refuse_to_omit_files;
@@ -504,6 +504,12 @@ void omits_files_only_if_that_is_accepted(void)
 
     sim_bucket_is.describing_push = NULL;
     sim_bucket_is.push_ms = SIM_SECOND;
+    sim_bucket_is.has_ambiguous_disks = true;
     sim_patch(export, "{spec: {acceptedLosses: [FilesOmitted]}}");
+    sim_await(export_is(export, "Pending", "AmbiguousDisk") &&
+              export_says(export, "[\"FilesOmitted\",\"AmbiguousDisk\"]"));
+    assert_null(sim_bucket_read(BUCKET "/disk.img"));
+
+    sim_patch(export, "{spec: {acceptedLosses: [FilesOmitted, AmbiguousDisk]}}");
     sim_await(export_is(export, "Succeeded", "Pushed"));
 }

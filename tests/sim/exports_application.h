@@ -14,4 +14,4 @@ void keeps_the_first_manifests(void);
 void continues_without_objects_that_it_cannot_include(void);
 void reports_a_call_that_is_too_large(void);
 void checks_the_users_permission_for_each_included_kind(void);
-void omits_files_only_if_that_is_accepted(void);
+void pushes_with_a_loss_only_if_it_is_accepted(void);

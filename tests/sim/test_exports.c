@@ -717,7 +717,7 @@ static const struct sim_scenario scenarios[] = {
              .max_runs = 1),
     SCENARIO(serves_by_a_worker, .controllers = with_workers, .serve = repeat_binding,
              .certificates = true, .max_runs = 4),
-    WITH_AGENTS(omits_files_only_if_that_is_accepted, .max_runs = 1),
+    WITH_AGENTS(pushes_with_a_loss_only_if_it_is_accepted, .max_runs = 1),
     WITH_AGENTS(pushes_a_claim, .max_runs = 12),
     WITH_AGENTS(abandons_a_deleted_push, .max_runs = 1),
     WITH_AGENTS(pushes_without_tls_where_allowed, .max_runs = 1),

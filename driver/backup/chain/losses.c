@@ -14,7 +14,8 @@
 static const char *const loss_names[] = {
     "HooksNotAllowed", "PreHookFailed",        "QuiesceTimeout",  "SeparateSnapshots",
     "LiveFiles",       "MetadataNotPreserved", "UntestedStorage", "NotRestorable",
-    "ObjectsMissing",  "FilesOmitted",         "VolumesOmitted",  "Unknown"};
+    "ObjectsMissing",  "FilesOmitted",         "VolumesOmitted",  "AmbiguousDisk",
+    "Unknown"};
 
 /* Returns true if a comma-separated list contains the word. The list ends with its line. */
 static bool has_word(const char *list, const char *word)

@@ -21,11 +21,16 @@ enum dc_loss {
     DC_LOSS_OBJECTS_MISSING = 1 << 8,
     DC_LOSS_FILES_OMITTED = 1 << 9,
     DC_LOSS_VOLUMES_OMITTED = 1 << 10,
-    DC_LOSS_UNKNOWN = 1 << 11, /* A later release has recorded a loss with another name. */
+    DC_LOSS_AMBIGUOUS_DISK = 1 << 11,
+    DC_LOSS_UNKNOWN = 1 << 12, /* A later release has recorded a loss with another name. */
 };
 
-/* A copy that cannot be restored must never replace one that can. */
-#define DC_LOSSES_ACCEPTABLE (~(unsigned)(DC_LOSS_NOT_RESTORABLE | DC_LOSS_UNKNOWN))
+/*
+ * What a snapshot or backup may accept. One that cannot be restored must never replace one that
+ * can, and only an export of a single object can be ambiguous.
+ */
+#define DC_LOSSES_ACCEPTABLE \
+    (~(unsigned)(DC_LOSS_NOT_RESTORABLE | DC_LOSS_AMBIGUOUS_DISK | DC_LOSS_UNKNOWN))
 
 /* Buffer size for the names of any set of losses. */
 #define DC_LOSSES_TEXT 200

@@ -11,4 +11,4 @@ decant_library(push CONVERSION
         ownership/object_lock.c ownership/owned_versions.c ownership/owner_marker.c ownership/prefix_ownership.c
         ownership/object_removal.c ownership/standalone.c ownership/unreadable_target.c
         registry/registry.c registry/registry_call.c
-    LINK decant_net decant_registry decant_store decant_chain decant_sandbox)
+    LINK decant_net decant_registry decant_store decant_chain decant_format decant_sandbox)

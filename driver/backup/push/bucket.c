@@ -265,7 +265,9 @@ static int open_source(struct dc_bucket_push *p, struct dc_err *err)
     const int rc = dc_source_opener_end(&opener, err);
 
     p->file = file;
-    if (rc != 0 || dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
+    if (rc != 0 ||
+        (s->refuses_ambiguous_disk && dc_disk_file_check_unambiguous(&p->file, err) != 0) ||
+        dc_disk_file_start_compressors(&p->file, count_threads(s), err) != 0 ||
         dc_lock_begin(&p->prefix, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
+#include "format/format.h"
 
 /* One piece is sent while the next one is compressed. */
 #define REREADER_SLOTS 2
@@ -60,6 +62,34 @@ int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
     }
     *ret = f;
     return 0;
+}
+
+int dc_disk_file_check_unambiguous(const struct dc_disk_file *f, struct dc_err *err)
+{
+    const struct dc_export_disk *disk = &f->disk.disk;
+    uint8_t head[DC_IMAGE_HEAD_BYTES], tail[DC_IMAGE_TAIL_BYTES];
+    const size_t len = (size_t)DC_MIN(disk->size, sizeof head);
+    const bool has_tail = disk->size > sizeof tail;
+    struct dc_source_info info = {0};
+
+    if (disk->tree || f->format == DC_EXPORT_QCOW2)
+        return 0;
+    if (dc_export_disk_read_isolated(disk, 0, head, len, err) != 0 ||
+        (has_tail && dc_export_disk_read_isolated(disk, disk->size - sizeof tail, tail,
+                                                  sizeof tail, err) != 0))
+        return -1;
+    dc_format_recognise(head, len, &info);
+    const bool begins_raw = strcmp(info.format, "raw") == 0;
+
+    if (begins_raw &&
+        (!has_tail || dc_trailer_check(tail, disk->size, &(struct dc_err){0}) == 0))
+        return 0;
+    return dc_with_problem(
+        err, AMBIGUOUS_DISK,
+        dc_fail(err, DC_PRECONDITION, 0,
+                "the raw disk %s%s, so it would be misread when it is restored",
+                begins_raw ? "ends like an image or archive" : "begins like the format ",
+                begins_raw ? "" : info.format));
 }
 
 int dc_disk_file_start_compressors(struct dc_disk_file *f, unsigned threads, struct dc_err *err)

@@ -36,6 +36,8 @@ int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
                       enum dc_export_format format, enum dc_push_content content,
                       const struct dc_export_cancel_hook *watch, struct dc_disk_file *ret,
                       struct dc_err *err);
+/* Implements `refuses_ambiguous_disk` of struct dc_push_spec. Accepts any tree of files. */
+int dc_disk_file_check_unambiguous(const struct dc_disk_file *f, struct dc_err *err);
 /*
  * Must be called before a compressed format is read, and does nothing for the others. f must
  * not move afterwards.

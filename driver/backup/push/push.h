@@ -63,6 +63,11 @@ struct dc_push_spec {
     enum dc_push_content content;
     /* What a chain records about a source that is not a file tree: a raw disk or an image. */
     enum dc_backup_kind disk_kind;
+    /*
+     * Fail with DC_PROBLEM_AMBIGUOUS_DISK, before anything is stored, if an import would not
+     * take the stored disk for a raw one. A chain records that, and qcow2 is unambiguous.
+     */
+    bool refuses_ambiguous_disk;
     const char *disk_name; /* For a registry, the disk's file name in the image. */
     /*
      * The destination: a bucket URL (see bucket/object_url.h) or docker://HOST/NAME:TAG.

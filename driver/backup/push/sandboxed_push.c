@@ -32,7 +32,7 @@ struct push_parameters {
     struct dc_capture capture;
     struct dc_changed_units changes; /* Its bitmap follows this struct. */
     uint32_t user;
-    bool continues, is_standalone, is_remote, reads_everything;
+    bool continues, is_standalone, is_remote, reads_everything, refuses_ambiguous_disk;
     char disk_name[32], source_id[DC_SOURCE_ID_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
@@ -105,6 +105,7 @@ static int push_volume(const struct dc_task_call *call, struct dc_volume_channel
                                 .format = o->format,
                                 .content = o->content,
                                 .disk_kind = o->disk_kind,
+                                .refuses_ambiguous_disk = o->refuses_ambiguous_disk,
                                 .disk_name = o->disk_name,
                                 .to = call->server,
                                 .changes_since = o->continues ? o->changes_since : NULL,
@@ -230,6 +231,7 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     struct push_parameters order = {.format = spec->format,
                                     .content = spec->content,
                                     .disk_kind = spec->disk_kind,
+                                    .refuses_ambiguous_disk = spec->refuses_ambiguous_disk,
                                     .capture = spec->capture,
                                     .changes = spec->changes,
                                     .user = spec->user,

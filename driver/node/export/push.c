@@ -235,6 +235,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                                 .path = p->job->record.source_volume.paths.target,
                                 .format = dc_export_format_parse(format, &tree),
                                 .content = DC_PUSH_ANY,
+                                .refuses_ambiguous_disk =
+                                    !chain && export->push->refuses_ambiguous_disk,
                                 .changes_since = since[0] ? since : NULL,
                                 .memory_bytes = DC_PUSH_BUFFER_BYTES,
                                 .to = req->destination,

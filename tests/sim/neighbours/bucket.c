@@ -347,6 +347,11 @@ static void begin_job(struct job *j, const struct sim_call *call,
         assert_int_equal(json_array_append_new(world.pushed, json_string(j->url)), 0);
         j->needs_confirmation =
             !j->chain && req->push->needs_confirmation && !sim_bucket_is.never_waits;
+        if (!j->chain && req->push->refuses_ambiguous_disk &&
+            sim_bucket_is.has_ambiguous_disks) {
+            fail_job(j, DC_PRECONDITION, "the raw disk begins like the format qcow2");
+            (void)dc_err_set_problem(&j->err, DC_PROBLEM_AMBIGUOUS_DISK);
+        }
         j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
         decant__v1alpha1__read_summary__init(&j->reads);
         if (j->chain && sim_bucket_is.summarizing_reads)

@@ -28,7 +28,8 @@ struct sim_bucket {
     bool allows_missing_volumes;
     /* The driver ignores the journal of a volume that a reader pod requests read-only. */
     bool skips_journal;
-    const char *left_out; /* What each export reports as omitted, or NULL. */
+    const char *left_out;     /* What each export reports as omitted, or NULL. */
+    bool has_ambiguous_disks; /* Each volume begins like an image. */
     bool has_no_locks;
     bool hides_holds; /* The credentials do not allow reading legal holds. */
     /* Pushes whose URL has this suffix end with a read error. May be NULL. */

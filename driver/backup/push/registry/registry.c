@@ -119,7 +119,7 @@ static int disk_layer_open(const struct dc_push_spec *spec,
     l.packed = malloc(DC_PACKING_MAX);
     if (!l.plain || !l.packed)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "layer");
-    else
+    else if (!spec->refuses_ambiguous_disk || dc_disk_file_check_unambiguous(&l.file, err) == 0)
         (void)dc_digest_new("sha256", &l.digest, err);
     *ret = l;
     if (err->kind == DC_OK)

@@ -193,11 +193,15 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
                      "losses", dc_losses_to_json(complete_s > 0 ? p->losses : 0));
 }
 
+static unsigned get_accepted_losses(const json_t *export)
+{
+    return dc_losses_from_json(dc_json_at(export, "spec.acceptedLosses"));
+}
+
 static unsigned judge_volume(const json_t *export, const char *left_out)
 {
-    return dc_losses_judge(&(struct dc_copy_facts){
-        .left_out = left_out,
-        .accepted = dc_losses_from_json(dc_json_at(export, "spec.acceptedLosses"))});
+    return dc_losses_judge(
+        &(struct dc_copy_facts){.left_out = left_out, .accepted = get_accepted_losses(export)});
 }
 
 /* An export of a single volume has no manifests, so only its status has the verdict. */
@@ -290,9 +294,8 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
         r.request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_LIVE_CHAIN;
         r.request.live_chain = &r.chain;
     }
-    r.push.requires_all_files =
-        !(dc_losses_from_json(dc_json_at(x->object, "spec.acceptedLosses")) &
-          DC_LOSS_FILES_OMITTED);
+    r.push.requires_all_files = !(get_accepted_losses(x->object) & DC_LOSS_FILES_OMITTED);
+    r.push.refuses_ambiguous_disk = !(get_accepted_losses(x->object) & DC_LOSS_AMBIGUOUS_DISK);
     r.push.needs_confirmation = !volume->is_protected;
     r.push.is_confirmed = volume->observed.confirmation == DC_EX_AWAITS_CONFIRMATION &&
                           !volume->observed.awaits_pods && volume->observed.node[0];
@@ -373,21 +376,44 @@ static bool omits_files(const json_t *export, const Decant__V1alpha1__ExportStat
            (judge_volume(export, status->content->left_out) & DC_LOSS_FILES_OMITTED);
 }
 
-static void refuse_omitted_files(const struct dc_view *v, const json_t *export,
-                                 const Decant__V1alpha1__ExportStatus *status,
-                                 struct dc_ex_memory *m)
+/* `advice` gives the cause and how to avoid the loss. */
+static void refuse_loss(const struct dc_view *v, const json_t *export, const char *loss,
+                        const char *advice, struct dc_ex_memory *m)
 {
     char text[sizeof m->failure.text];
+    dc_autojson json_t *patch =
+        json_pack("{s{so}}", "spec", "acceptedLosses",
+                  dc_losses_to_json(get_accepted_losses(export) | dc_losses_parse(loss)));
+    dc_autofree char *patch_text = json_dumps(patch, JSON_COMPACT);
 
     (void)snprintf(text, sizeof text,
-                   "the format omits %.120s. Export to a bucket in the format zstd "
-                   "instead" DC_ACCEPT_ADVICE
-                   "kubectl patch volumeexport %s -n %s --type merge -p "
-                   "'{\"spec\":{\"acceptedLosses\":[\"FilesOmitted\"]}}'",
-                   status->error ? status->error->message : status->content->left_out,
-                   dc_name(export), dc_namespace(export));
-    dc_ex_record_failure(&m->failure, v, "FilesOmitted", text);
+                   "%s" DC_ACCEPT_ADVICE
+                   "kubectl patch volumeexport %s -n %s --type merge -p '%s'",
+                   advice, dc_name(export), dc_namespace(export), patch_text);
+    dc_ex_record_failure(&m->failure, v, loss, text);
     m->served = DC_EX_STOPPED;
+}
+
+/* Returns true if the push has met a loss that the export does not accept. */
+static bool handle_loss(const struct dc_view *v, const json_t *export,
+                        const Decant__V1alpha1__ExportStatus *status, struct dc_ex_memory *m)
+{
+    const Decant__V1alpha1__FillError *error = status->error;
+    char advice[256];
+
+    if (error && dc_problem_from_code(error->problem) == DC_PROBLEM_AMBIGUOUS_DISK) {
+        (void)snprintf(advice, sizeof advice, "%.160s. Export it in the format qcow2 instead",
+                       error->message);
+        refuse_loss(v, export, "AmbiguousDisk", advice, m);
+        return true;
+    }
+    if (!omits_files(export, status))
+        return false;
+    (void)snprintf(advice, sizeof advice,
+                   "the format omits %.120s. Export to a bucket in the format zstd instead",
+                   error ? error->message : status->content->left_out);
+    refuse_loss(v, export, "FilesOmitted", advice, m);
+    return true;
 }
 
 static void handle_push_response(const struct dc_view *v, const json_t *export,
@@ -406,10 +432,8 @@ static void handle_push_response(const struct dc_view *v, const json_t *export,
         m->served = DC_EX_STOPPED;
         return;
     }
-    if (omits_files(export, &status)) {
-        refuse_omitted_files(v, export, &status, m);
+    if (handle_loss(v, export, &status, m))
         return;
-    }
     dc_ex_record_transfer(m, &status, dc_ex_now(v));
     json_decref(capture->reads);
     capture->reads = dc_ex_describe_reads(&status, capture->driver, capture->obstacle);

@@ -294,7 +294,7 @@ spec:
                   maxItems: 16
                   items:
                     type: string
-                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, NotRestorable, ObjectsMissing, FilesOmitted, VolumesOmitted]
+                    enum: [HooksNotAllowed, PreHookFailed, QuiesceTimeout, SeparateSnapshots, LiveFiles, MetadataNotPreserved, UntestedStorage, NotRestorable, ObjectsMissing, FilesOmitted, VolumesOmitted, AmbiguousDisk]
                   description: >-
                     Losses that neither fail this export nor degrade its backups, in addition to those that its
                     WorkloadSnapshot accepts. You can change this field. Stored backups are not affected.
