@@ -375,6 +375,45 @@ static void write_during_delay(void)
     sim_hold_watches(DC_KUBE_POD, false);
 }
 
+static uint64_t read_to_end(const json_t *export)
+{
+    return sim_read_to_end(dc_json_str(get_server(export), "id"));
+}
+
+/* The second download ends while the first one is being confirmed. */
+static void confirm_ends_of_downloads(void)
+{
+    sim_allow_faults(false);
+    const json_t *export = start_download();
+
+    sim_run_for(3 * SIM_SECOND);
+    sim_await(serves(export, "monday"));
+    const uint64_t first = read_to_end(export), begin_ms = sim_now();
+    sim_run_for(SIM_SECOND / 2);
+    const uint64_t second = read_to_end(export);
+
+    sim_await(sim_is_read_confirmed(first));
+    sim_await(sim_is_read_confirmed(second));
+    sim_require_if_calm(sim_now() - begin_ms < 3 * SIM_SECOND);
+    sim_delete(export);
+}
+
+static void withhold_end_after_unseen_write(void)
+{
+    sim_allow_faults(false);
+    const json_t *export = start_download();
+
+    sim_hold_watches(DC_KUBE_POD, true);
+    run_writer();
+    const uint64_t read = read_to_end(export);
+    sim_allow_faults(true);
+    sim_run_for(20 * SIM_SECOND);
+    sim_hold_watches(DC_KUBE_POD, false);
+    sim_await(serves(export, "tuesday"));
+    assert_false(sim_is_read_confirmed(read));
+    sim_delete(export);
+}
+
 /* After this outage, the pods are listed again, and the list lacks the writer. */
 static void write_during_broken_watch(void)
 {
@@ -565,6 +604,8 @@ static const struct operation {
     OPERATION(finish_on_recorded_route, UNTESTED),
     OPERATION(keep_route_of_existing_schedule, UNTESTED),
     OPERATION(download_again_after_restart, UNFENCED),
+    OPERATION(confirm_ends_of_downloads, AGENT | READER),
+    OPERATION(withhold_end_after_unseen_write, AGENT | READER),
     OPERATION(push_again_after_restart, UNFENCED),
     OPERATION(download_again_after_broken_watch, AGENT | READER),
     OPERATION(push_again_after_broken_watch, UNFENCED),

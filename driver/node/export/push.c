@@ -69,7 +69,7 @@ static int check_after_confirmation(void *arg, struct dc_err *err)
 {
     const struct push_run *p = arg;
 
-    if (!dc_job_await_confirmation(p->agent->table, p->job))
+    if (!dc_job_await_confirmation(p->agent->table, p->job, UINT64_MAX))
         return dc_fail(err, DC_CANCELLED, 0, "the push was cancelled before it was published");
     return check_source_volume(arg, err);
 }

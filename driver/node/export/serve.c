@@ -281,6 +281,9 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 /* Limits the search for zeros after a response's range, which takes a step per cluster. */
 #define LOOKAHEAD_BYTES (4 * DC_GIB)
 
+/* How long a call waits for its confirmation. The gateway then repeats it. */
+#define CONFIRMATION_NS (20 * DC_NS_PER_S)
+
 #define DIGEST_PREFIX "sha256:"
 
 /* Compares in constant time. */
@@ -312,6 +315,7 @@ struct export_read {
     struct dc_served_export *e;
     enum dc_export_format format;
     const Decant__V1alpha1__ReadExportRequest *req;
+    bool reaches_end; /* The response has the last byte of the disk or archive. */
 };
 
 /* Returns a copy of a digest, which is empty until the job's thread has computed it. */
@@ -375,7 +379,7 @@ static int convert_to_extents(const struct export_read *a,
     return 0;
 }
 
-static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+static int read_file(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                      struct dc_err *err)
 {
     size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
@@ -389,12 +393,13 @@ static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportRe
         return -1;
     r->zeros = p.zeros;
     r->data.len = p.len;
+    a->reaches_end = a->req->offset + p.zeros + p.len == r->total;
     if (r->has_extents && a->req->accepts_extents && convert_to_extents(a, r, err) != 0)
         return -1;
     return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
-static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+static int read_piece(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                       struct dc_err *err)
 {
     if (a->req->piece > r->pieces)
@@ -408,10 +413,11 @@ static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportR
     const uint64_t zeros = dc_exported_count_zero_pieces(&a->e->exported, a->req->piece,
                                                          LOOKAHEAD_BYTES / DC_PACKING_PIECE);
     r->zeros_after = zeros - (zeros > 0);
+    a->reaches_end = a->req->piece == r->pieces;
     return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
-static int serve_image(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+static int serve_image(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                        struct dc_err *err)
 {
     if (check_token(a->e, a->req->token, err) != 0)
@@ -490,6 +496,19 @@ static int serve_read(struct export_read *a, Decant__V1alpha1__ReadExportRespons
     return a->req->path.len > 0 ? serve_tree_file(a, r, err) : serve_image(a, r, err);
 }
 
+/*
+ * Without the end, no download succeeds. So that is held back until the controller has seen all
+ * pods that could have written to the volume before.
+ */
+static bool may_respond(const struct export_read *a)
+{
+    struct dc_table *table = a->e->agent->table;
+
+    return dc_job_has_lease(table, a->e->job) &&
+           (!a->reaches_end || !dc_job_is_lease_limited(table, a->e->job) ||
+            dc_job_await_confirmation(table, a->e->job, dc_clock_ns() + CONFIRMATION_NS));
+}
+
 static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                    ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -504,7 +523,7 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
         return check_export_starting(agent, a.req->fill_id, err);
     Decant__V1alpha1__ReadExportResponse *r = (Decant__V1alpha1__ReadExportResponse *)reply;
     int rc = serve_read(&a, r, err);
-    if (rc == 0 && !dc_job_has_lease(agent->table, a.e->job))
+    if (rc == 0 && !may_respond(&a))
         rc = dc_fail(err, DC_UNAVAILABLE, 0,
                      "the export is paused until decant-controller can check again that no pod "
                      "writes to the volume");

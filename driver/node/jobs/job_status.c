@@ -116,24 +116,32 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
     dc_monitor_unlock(&t->monitor);
 }
 
-bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job)
+bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job, uint64_t until_ns)
 {
     dc_monitor_lock(&t->monitor);
-    job->status.awaits_confirmation = true;
-    dc_job_changed(t, job, true);
-    while (job->status.awaits_confirmation && !job->cancel)
-        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + 60 * DC_NS_PER_S);
-    const bool is_confirmed = !job->status.awaits_confirmation;
+    const uint64_t read_ns = DC_MAX(dc_clock_ns(), job->confirmed_ns + 1);
 
-    job->status.awaits_confirmation = false;
+    job->status.unconfirmed_read_ns = read_ns;
+    dc_job_changed(t, job, true);
+    while (job->confirmed_ns < read_ns && !job->cancel && dc_clock_ns() < until_ns)
+        (void)dc_monitor_wait_until(&t->monitor,
+                                    DC_MIN(until_ns, dc_clock_ns() + 60 * DC_NS_PER_S));
+    const bool is_confirmed = job->confirmed_ns >= read_ns;
+
+    if (job->cancel)
+        job->status.unconfirmed_read_ns = 0;
     dc_monitor_unlock(&t->monitor);
     return is_confirmed;
 }
 
-void dc_job_confirm(struct dc_table *t, struct dc_job *job)
+void dc_job_confirm(struct dc_table *t, struct dc_job *job, uint64_t read_ns)
 {
     dc_monitor_lock(&t->monitor);
-    job->status.awaits_confirmation = false;
+    const uint64_t latest_ns = job->status.unconfirmed_read_ns;
+
+    job->confirmed_ns = DC_MAX(job->confirmed_ns, DC_MIN(read_ns, latest_ns));
+    if (job->confirmed_ns >= latest_ns)
+        job->status.unconfirmed_read_ns = 0;
     dc_monitor_wake_all(&t->monitor);
     dc_monitor_unlock(&t->monitor);
 }
@@ -153,6 +161,14 @@ bool dc_job_has_lease(struct dc_table *t, const struct dc_job *job)
     const bool has_lease = job->lease_end_ns == 0 || dc_clock_ns() < job->lease_end_ns;
     dc_monitor_unlock(&t->monitor);
     return has_lease;
+}
+
+bool dc_job_is_lease_limited(struct dc_table *t, const struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    const bool is_limited = job->lease_end_ns > 0;
+    dc_monitor_unlock(&t->monitor);
+    return is_limited;
 }
 
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,

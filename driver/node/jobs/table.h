@@ -103,12 +103,16 @@ struct dc_job_status {
         struct dc_export_progress export; /* Used if the job is a DC_JOB_EXPORT. */
     };
     struct dc_err err; /* The cause in phase FAILED, or the latest detach error in RELEASING. */
-    uint64_t listed_files;    /* By an export, or by the scan that a fill is waiting for. */
-    uint64_t elapsed_ms;      /* Time since StartFill. */
-    bool waiting;             /* Queued for a run slot. */
-    bool awaits_confirmation; /* A push has read its volume, and may not publish it yet. */
-    unsigned version;         /* Incremented on every change to this struct. */
-    uint64_t change;          /* The table's change number at the last update. */
+    uint64_t listed_files; /* By an export, or by the scan that a fill is waiting for. */
+    uint64_t elapsed_ms;   /* Time since StartFill. */
+    bool waiting;          /* Queued for a run slot. */
+    /*
+     * When an export last finished reading, or 0 if the controller has confirmed that read. The
+     * time is monotonic, so that a confirmation from before a restart matches no later read.
+     */
+    uint64_t unconfirmed_read_ns;
+    unsigned version; /* Incremented on every change to this struct. */
+    uint64_t change;  /* The table's change number at the last update. */
 };
 
 struct dc_job {
@@ -149,6 +153,7 @@ struct dc_job {
     struct dc_job_reservation memory;  /* Held while a fill or push runs. */
     uint64_t since_ns;
     uint64_t lease_end_ns;  /* See ServeExport.lease_ms. */
+    uint64_t confirmed_ns;  /* The reads up to this time are confirmed. */
     bool cancel, abandoned; /* `abandoned` means that there will be no further attempt. */
     bool visible;           /* The controller has not yet released this recovered job. */
     bool has_run_slot;      /* Holds a run slot. */
@@ -259,14 +264,18 @@ bool dc_job_sleep(struct dc_table *t, const struct dc_job *job, uint32_t timeout
 void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
                  uint32_t timeout_ms);
 
-/* Waits for dc_job_confirm(). Returns false if the job is cancelled first. */
-bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job);
-/* Has no effect unless the job is waiting for it. */
-void dc_job_confirm(struct dc_table *t, struct dc_job *job);
+/*
+ * Waits until dc_job_confirm() covers what has been read so far. Returns false if the job is
+ * cancelled, or `until_ns` passes, first.
+ */
+bool dc_job_await_confirmation(struct dc_table *t, struct dc_job *job, uint64_t until_ns);
+/* Confirms the waiting reads up to this `unconfirmed_read_ns`, and never a future one. */
+void dc_job_confirm(struct dc_table *t, struct dc_job *job, uint64_t read_ns);
 
 /* Never shortens the lease. 0 removes its limit. */
 void dc_job_renew_lease(struct dc_table *t, struct dc_job *job, uint32_t lease_ms);
 bool dc_job_has_lease(struct dc_table *t, const struct dc_job *job);
+bool dc_job_is_lease_limited(struct dc_table *t, const struct dc_job *job);
 
 /* Status setters. Call them from the job's thread or from its fill's event loop. */
 void dc_job_set_progress(struct dc_table *t, struct dc_job *job,

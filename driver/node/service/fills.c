@@ -111,11 +111,13 @@ static int set_credentials(struct dc_job *job, const struct dc_request *req, str
 static void update_export(struct dc_agent *agent, struct dc_job *job,
                           const Decant__V1alpha1__StartExportRequest *export)
 {
-    if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
+    if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE) {
         dc_job_renew_lease(agent->table, job, export->serve->lease_ms);
-    else if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH &&
-             export->push->is_confirmed)
-        dc_job_confirm(agent->table, job);
+        dc_job_confirm(agent->table, job, export->serve->confirmed_read);
+    } else if (export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH &&
+               export->push->is_confirmed) {
+        dc_job_confirm(agent->table, job, UINT64_MAX);
+    }
 }
 
 /* Takes ownership of `req`, even on failure. */

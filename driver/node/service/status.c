@@ -146,7 +146,8 @@ static void describe_export(struct message_storage *p, Decant__V1alpha1__ExportS
     ret->resumed_bytes = now->resumed;
     ret->verified_bytes = now->verified;
     ret->retries = now->retries;
-    ret->awaits_confirmation = p->now.awaits_confirmation;
+    ret->awaits_confirmation = p->now.unconfirmed_read_ns > 0;
+    ret->unconfirmed_read = p->now.unconfirmed_read_ns;
     if (!dc_phase_ended(p->now.phase))
         ret->waits_for = now->waits;
     if (now->queue.is_queued) {
@@ -266,7 +267,7 @@ Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
     status.phase = p.now.phase;
     status.error = p.error;
     status.waiting = p.now.waiting;
-    status.awaits_confirmation = p.now.awaits_confirmation;
+    status.awaits_confirmation = p.now.unconfirmed_read_ns > 0;
     status.change = p.now.change;
     status.elapsed_ms = (uint32_t)DC_MIN(p.now.elapsed_ms, UINT32_MAX);
     if (job->kind != DC_JOB_EXPORT && !describe_fill(&p, &status))

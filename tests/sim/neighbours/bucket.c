@@ -43,12 +43,14 @@ struct job {
     const char *version; /* NULL if unknown. */
     Decant__V1alpha1__ReadSummary reads;
     uint64_t timer, advanced_bytes;
+    uint64_t last_read; /* The result of sim_read_to_end(). */
     uint64_t lease_end; /* Of a download, or 0 for none. */
 };
 
 static struct {
     struct job jobs[MOST];
     size_t reused;
+    uint64_t reads, confirmed_read;
     json_t *versions; /* Maps the ID and version of each download to its content. */
     json_t *pushed;   /* the URL of each push that has begun */
 } world;
@@ -81,13 +83,20 @@ size_t sim_attached_exports(void)
     return n;
 }
 
+static struct job *find_download(const char *id)
+{
+    for (struct job *j = world.jobs; j < world.jobs + MOST; j++)
+        if (is_same(j->id, id) && j->phase == PHASE(SERVING) &&
+            (j->lease_end == 0 || sim_now() < j->lease_end))
+            return j;
+    return NULL;
+}
+
 const char *sim_served(const char *id)
 {
-    for (size_t i = 0; i < MOST; i++)
-        if (is_same(world.jobs[i].id, id) && world.jobs[i].phase == PHASE(SERVING) &&
-            (world.jobs[i].lease_end == 0 || sim_now() < world.jobs[i].lease_end))
-            return world.jobs[i].content;
-    return NULL;
+    const struct job *j = find_download(id);
+
+    return j ? j->content : NULL;
 }
 
 static void announce_job(const struct job *j)
@@ -102,6 +111,30 @@ static void announce_job(const struct job *j)
     s.awaits_confirmation = j->awaits_confirmation && is_attached(j);
     if (!sim_bucket_is.is_silent)
         sim_announce_job(j->pod, &s);
+}
+
+uint64_t sim_read_to_end(const char *id)
+{
+    struct job *j = find_download(id);
+
+    sim_require(j && j->lease_end > 0, "%s is not served under a lease", id);
+    j->last_read = ++world.reads;
+    j->awaits_confirmation = true;
+    announce_job(j);
+    return j->last_read;
+}
+
+bool sim_is_read_confirmed(uint64_t read)
+{
+    return read <= world.confirmed_read;
+}
+
+static void confirm_read(struct job *j, uint64_t read)
+{
+    if (read > j->last_read || !is_attached(j))
+        return;
+    world.confirmed_read = DC_MAX(world.confirmed_read, read);
+    j->awaits_confirmation &= read < j->last_read;
 }
 
 static void fail_job(struct job *j, enum dc_err_kind kind, const char *why)
@@ -383,6 +416,7 @@ static void answer_status(struct sim_call *call, const struct job *j)
     if (sim_bucket_is.denies && j->phase != PHASE(SUCCEEDED))
         s.stored_bytes = 0;
     s.awaits_confirmation = j->awaits_confirmation && is_attached(j);
+    s.unconfirmed_read = j->last_read;
     s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
     if (j->phase == PHASE(SERVING) || j->phase == PHASE(SUCCEEDED)) {
         s.digest = cast_away_const(digest_of(j->content));
@@ -411,6 +445,8 @@ static bool serve_start_export(struct sim_call *call)
     if (!j || req->generation > j->generation || j->err.kind == DC_RESTARTED) {
         j = j ? j : find_place();
         begin_job(j, call, req);
+    } else if (req->action_case == ACTION(SERVE)) {
+        confirm_read(j, req->serve->confirmed_read);
     } else if (j->awaits_confirmation && is_attached(j) && req->push->is_confirmed) {
         j->awaits_confirmation = false;
         publish_push(j);

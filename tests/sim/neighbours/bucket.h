@@ -59,6 +59,9 @@ extern struct sim_bucket sim_bucket_is;
 /* Return the number of exports with an attached volume, and the content of one or NULL. */
 size_t sim_attached_exports(void);
 const char *sim_served(const char *id);
+/* A download reaches its end, which the agent holds back until this read is confirmed. */
+uint64_t sim_read_to_end(const char *id);
+bool sim_is_read_confirmed(uint64_t read);
 /* Adds to the stored bytes that each running push reports. A restarted push begins at zero. */
 void sim_advance_pushes(uint64_t bytes);
 /* Completes or fails the running push whose URL has this suffix. */

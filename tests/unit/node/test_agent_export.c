@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -224,6 +225,61 @@ TEST(a_download_pauses_when_its_lease_ends)
     free_export(await_export(&f, &r, PHASE(SERVING)));
     assert_int_equal(read_at(&f, "secret", "raw", 0, NULL), DC_OK);
     stop_export(&f, 1);
+    agent_teardown(&f);
+}
+
+struct last_read {
+    struct agent_fixture *agent;
+    pthread_t thread;
+    enum dc_err_kind result;
+};
+
+static void *read_last_block(void *arg)
+{
+    struct last_read *l = arg;
+
+    l->result = read_at(l->agent, "secret", "raw", SIZE - 4096, NULL);
+    return NULL;
+}
+
+/* Returns the export's unconfirmed read once it is later than `after`. */
+static uint64_t start_last_read(struct last_read *l, struct request *r, uint64_t after)
+{
+    uint64_t read = 0;
+
+    assert_int_equal(pthread_create(&l->thread, NULL, read_last_block, l), 0);
+    for (uint64_t until = dc_clock_ms() + 60000; read <= after; (void)poll(NULL, 0, 2)) {
+        export_status *s = await_export(l->agent, r, PHASE(SERVING));
+
+        read = s->unconfirmed_read;
+        free_export(s);
+        assert_true(dc_clock_ms() < until);
+    }
+    return read;
+}
+
+TEST(the_end_of_a_download_needs_a_later_confirmation)
+{
+    struct agent_fixture f;
+    struct last_read first = {.agent = &f}, second = {.agent = &f};
+    struct request r;
+
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    prepare_serve(&r);
+    r.serve.lease_ms = 3600000;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    const uint64_t read = start_last_read(&first, &r, 0);
+
+    (void)start_last_read(&second, &r, read);
+    r.serve.confirmed_read = read;
+    free_export(await_export(&f, &r, PHASE(SERVING)));
+    assert_int_equal(pthread_join(first.thread, NULL), 0);
+    assert_int_equal(first.result, DC_OK);
+    stop_export(&f, 1);
+    assert_int_equal(pthread_join(second.thread, NULL), 0);
+    assert_int_equal(second.result, DC_UNAVAILABLE);
     agent_teardown(&f);
 }
 

@@ -35,7 +35,7 @@ static struct dc_agents *get_agents(const struct dc_view *v)
 
 /* --- Starting --- */
 
-/* A download that is being served has no end to wait for. */
+/* A download that is being served is watched only for reads that await a confirmation. */
 static void watch_job(const struct dc_view *v, const struct dc_ex_volume *volume,
                       const Decant__V1alpha1__StartExportRequest *request)
 {
@@ -48,7 +48,8 @@ static void watch_job(const struct dc_view *v, const struct dc_ex_volume *volume
     w->is_download =
         request->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
     w->is_poll_due = false;
-    if (!w->is_download || volume->observed.served != DC_EX_READABLE)
+    w->expects_reads = w->is_download && !volume->is_protected;
+    if (!w->is_download || w->expects_reads || volume->observed.served != DC_EX_READABLE)
         dc_job_stream_join(&c->job_streams, &w->subscription, &to);
 }
 
@@ -181,8 +182,10 @@ static void record_end_of_reading(const struct dc_view *v,
     if (!status)
         return;
     if (status->awaits_confirmation) {
-        if (m->confirmation != DC_EX_AWAITS_CONFIRMATION)
+        if (m->confirmation != DC_EX_AWAITS_CONFIRMATION) {
             m->read_ms = v->now_ms;
+            m->unconfirmed_read = status->unconfirmed_read;
+        }
         m->confirmation = DC_EX_AWAITS_CONFIRMATION;
     } else if (m->confirmation == DC_EX_AWAITS_CONFIRMATION) {
         m->confirmation = DC_EX_CONFIRMED;
@@ -192,10 +195,12 @@ static void record_end_of_reading(const struct dc_view *v,
     }
 }
 
-static bool is_in_progress(const Decant__V1alpha1__ExportStatus *status)
+static bool needs_watch(const struct dc_ex_job_watch *w,
+                        const Decant__V1alpha1__ExportStatus *status)
 {
-    return status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING &&
-           status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
+    if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING)
+        return w->expects_reads;
+    return status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
            status->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED;
 }
 
@@ -207,7 +212,7 @@ bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories 
     const struct dc_agent_answer *answer = dc_agent_answer(v);
     const ProtobufCMessage *reply = answer ? answer->reply : NULL;
 
-    if (!reply || !is_in_progress((const void *)reply))
+    if (!reply || !needs_watch(&m->watch, (const void *)reply))
         dc_job_stream_leave(&m->watch.subscription);
     if (!reply) {
         record_end_of_reading(v, NULL, memories->generation, m);

@@ -18,7 +18,8 @@ struct dc_ex_job_watch {
     char id[DC_EX_ID_SIZE];
     int64_t generation;
     bool is_download;
-    const char *key; /* Of the export's entry in the work queue. */
+    bool expects_reads; /* The end of each download needs a confirmation. */
+    const char *key;    /* Of the export's entry in the work queue. */
     bool is_poll_due;
 };
 

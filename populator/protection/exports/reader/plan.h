@@ -31,7 +31,7 @@ enum dc_ex_served {
     DC_EX_STOPPED,  /* The agent has released the volume. */
 };
 
-/* An upload of a user's PVC is published only after the controller has confirmed it. */
+/* A transfer of a user's PVC is completed only after the controller has confirmed it. */
 enum dc_ex_confirmation {
     DC_EX_UNCONFIRMED,
     DC_EX_AWAITS_CONFIRMATION,
@@ -103,15 +103,15 @@ struct dc_ex_observed {
     int64_t asked_s;
     /* The export must restart, because the volume was written or the token changed. */
     bool outdated;
-
-    /* Only for exports with a destination. */
-    bool verifies; /* The upload is complete and is being read back. */
     /* The agent has read the volume, but the watch of pods has not reached that time yet. */
     bool awaits_pods;
-    bool awaits_hooks; /* The files of a live backup may not be read yet. */
     enum dc_ex_confirmation confirmation;
-    int64_t stored_s; /* When the upload finished, or 0. */
-    bool is_skipped;  /* The volume could not be read, and the backup goes on without it. */
+
+    /* Only for exports with a destination. */
+    bool verifies;     /* The upload is complete and is being read back. */
+    bool awaits_hooks; /* The files of a live backup may not be read yet. */
+    int64_t stored_s;  /* When the upload finished, or 0. */
+    bool is_skipped;   /* The volume could not be read, and the backup goes on without it. */
     enum dc_quota_room room; /* For the temporary PVC of a WorkloadSnapshot's volume. */
 
     /* The failure of the last attempt. */

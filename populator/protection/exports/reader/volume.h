@@ -78,6 +78,7 @@ struct dc_ex_memory {
     enum dc_ex_confirmation confirmation;
     /* When the agent reported that it has read the whole volume (monotonic), or 0. */
     uint64_t read_ms;
+    uint64_t unconfirmed_read; /* As reported at `read_ms`. */
 
     /* The pod of an agent that lacks a sandbox or a feature for the job, or "". */
     char unfit_agent_uid[DC_UID_SIZE];

@@ -70,6 +70,13 @@ static bool waits_for_token(const struct dc_ex_observed *o, const struct dc_ex_s
     return true;
 }
 
+/* A download is waiting for its end, and no pod has used the PVC up to that read. */
+static bool can_confirm_read(const struct dc_ex_observed *o)
+{
+    return o->confirmation == DC_EX_AWAITS_CONFIRMATION && !o->awaits_pods &&
+           o->served == DC_EX_READABLE && o->node[0];
+}
+
 void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving *s,
                       struct dc_ex_plan *ret)
 {
@@ -87,7 +94,7 @@ void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving
                           "administrator has to set --upload-url");
         dc_ex_plan_release(o, ret);
     } else if (!dc_ex_waits_for_claim(o, ret) && !waits_for_token(o, s, ret) &&
-               dc_ex_plan_attach(o, POLL_S, ret)) {
+               dc_ex_plan_attach(o, can_confirm_read(o) ? 0 : POLL_S, ret)) {
         dc_ex_plan_report(ret, DC_EX_READY, "Ready",
                           "the volume can be downloaded; status.links has the URLs");
         if (o->now_s >= s->token_s)
@@ -292,6 +299,11 @@ static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *vol
     serve.version = version;
     serve.token_digest = s->digest;
     serve.lease_ms = choose_lease(x->view, volume);
+    if (can_confirm_read(&volume->observed)) {
+        serve.confirmed_read = volume->memory->unconfirmed_read;
+        /* Any read that the response reports is a later one, and needs its own check. */
+        volume->memory->confirmation = DC_EX_CONFIRMED;
+    }
     request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
     request.serve = &serve;
     dc_ex_start(x, volume, &request, out);
@@ -355,8 +367,10 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     dc_ex_observe(v, export, &s->volumes, &x);
 
     const struct dc_ex_serving serving = observe_serving(v, export, s, id);
-    for (unsigned i = 0; i < x.n; i++)
+    for (unsigned i = 0; i < x.n; i++) {
+        x.volumes[i].observed.confirmation = x.volumes[i].memory->confirmation;
         dc_ex_plan_serve(&x.volumes[i].observed, &serving, &x.volumes[i].plan);
+    }
     dc_ex_explain_delays(&x);
     if (!dc_ex_has_unknown_volume(&x))
         dc_ex_report_serve(&x, &serving, out);
