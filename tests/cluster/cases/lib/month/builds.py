@@ -7,7 +7,7 @@ devices whose first line is their content, and it takes backups only on request,
 import os
 
 from commands import NODES, eventually, expect, name_of
-from team import ACCESS, Team, make_pvc_spec, namespace_of
+from team import ACCESS, ON_REQUEST, Team, make_pvc_spec, namespace_of
 
 SCHEDULE, KEEP = "all", 2
 SMALL_MIB, LARGEST_MIB = 8, 16
@@ -44,7 +44,6 @@ def make_job_spec(script, pvcs=(), ephemeral=None):
 class Builds(Team):
     def __init__(self, name, seed, operations):
         super().__init__(name, seed, operations)
-        self.namespace = namespace_of(name)
         self.job = None
         self.is_test_queued = False
         self.content = None
@@ -159,7 +158,7 @@ class Builds(Team):
     # --- Backups ---
 
     def schedule_backups(self):
-        self.decant("schedule", f"namespace/{self.namespace}", "--name", SCHEDULE, "--cron", "0 0 29 2 *", "--keep", KEEP,
+        self.decant("schedule", f"namespace/{self.namespace}", "--name", SCHEDULE, *ON_REQUEST, "--keep", KEEP,
                     "--to", self.get_bucket_url(SCHEDULE), *ACCESS)
         # Retention would keep the bases of incremental backups too.
         self.kubectl("patch", "volumeexport", SCHEDULE, "--type=merge", "-p", '{"spec": {"fullEvery": 1}}')

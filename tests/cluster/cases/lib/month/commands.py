@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs kubectl and decant as one user, and waits for results."""
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -28,6 +29,12 @@ def expect(condition, message):
         raise Failure(message)
 
 
+def insist(condition, message):
+    """Like expect(), for a failure that no incident excuses."""
+    if not condition:
+        raise FinalFailure(message)
+
+
 def log(who, text):
     print(f"{time.monotonic() - BEGUN:5.0f} {who}: {text}\n", end="", flush=True)
 
@@ -42,14 +49,52 @@ def expect_failure(text, check):
         raise Failure(f"no check has reported '{text}'")
 
 
+class Process:
+    """Use it in a `with` statement, which kills the process if it still runs."""
+
+    def __init__(self, command, kubeconfig, stdin=None):
+        words = [str(word) for word in command]
+        self.title = " ".join([os.path.basename(words[0]), *words[1:]])
+        self.stdin, self.stdout, self.stderr = stdin, "", ""
+        self.child = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                                      env={**os.environ, "KUBECONFIG": str(kubeconfig)})
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        with self.child:
+            self.child.kill()
+
+    def ends_within(self, seconds):
+        stdin, self.stdin = self.stdin, None
+        try:
+            self.stdout, self.stderr = self.child.communicate(stdin, timeout=seconds)
+        except subprocess.TimeoutExpired:
+            return False
+        return True
+
+    def get_output(self):
+        """Expects that the process has succeeded."""
+        expect(self.child.returncode == 0, f"{self.title} exited with {self.child.returncode}:\n{self.stdout[-1500:]}{self.stderr[-3000:]}")
+        return self.stdout
+
+
 def run(*command, stdin=None, kubeconfig=CLUSTER / "kubeconfig"):
     """Returns the standard output."""
-    words = [str(word) for word in command]
-    result = subprocess.run(words, input=stdin or "", capture_output=True, text=True, timeout=TIMEOUT + 60,
-                            env={**os.environ, "KUBECONFIG": str(kubeconfig)})
-    expect(result.returncode == 0, f"{' '.join([os.path.basename(words[0]), *words[1:]])} "
-           f"exited with {result.returncode}:\n{result.stdout[-1500:]}{result.stderr[-3000:]}")
-    return result.stdout
+    with Process(command, kubeconfig, stdin) as process:
+        insist(process.ends_within(TIMEOUT + 60), f"{process.title} hangs")
+        return process.get_output()
+
+
+def run_together(*tasks):
+    with concurrent.futures.ThreadPoolExecutor(len(tasks)) as pool:
+        futures = [pool.submit(task) for task in tasks]
+        for future in concurrent.futures.as_completed(futures):
+            if future.exception():
+                log("month", f"FAILED: {future.exception()}")
+    for future in futures:
+        future.result()
 
 
 def eventually(check, timeout=TIMEOUT):

@@ -9,7 +9,7 @@ import re
 from commands import NODES, Failure, as_list, eventually, expect, expect_failure, log, name_of
 from gitops import GitOps
 from ledger import Ledger, Point, expect_rows, now
-from team import ACCESS, Team, make_pod_spec, make_pvc_spec
+from team import ACCESS, Team, make_pod_spec, make_pvc_spec, mount_ledger
 
 # Like the official image's entrypoint, this undoes what fsGroup does to the permissions. The lock file of a killed
 # server has a process ID that the next container may use again.
@@ -59,9 +59,7 @@ class DatabaseTeam(Team):
     # --- What is in Git ---
 
     def render_template(self):
-        spec = make_postgres_pod(self.pvc, INITIALIZE + START + WRITE, LEDGER=self.name)
-        spec["volumes"].append({"name": "acknowledged", "hostPath": {"path": "/var/log/acknowledged"}})
-        spec["containers"][0]["volumeMounts"].append({"name": "acknowledged", "mountPath": "/acknowledged"})
+        spec = mount_ledger(make_postgres_pod(self.pvc, INITIALIZE + START + WRITE, LEDGER=self.name))
         return {"metadata": {"labels": {"app": "db"}}, "spec": spec}
 
     def render(self):
@@ -77,9 +75,7 @@ class DatabaseTeam(Team):
     # --- Checks ---
 
     def get_pod(self):
-        pods = [pod for pod in self.items("pods", "-l", "app=db") if "deletionTimestamp" not in pod["metadata"]]
-        expect(len(pods) == 1 and pods[0]["status"]["phase"] == "Running", f"{self.workload} is not running")
-        return pods[0]
+        return self.get_running_pod("db")
 
     def sql(self, statement):
         return self.kubectl("exec", name_of(self.get_pod()), "--", "psql", "-h", "/tmp", "-qAt", "postgres", "-c", statement)
@@ -113,17 +109,17 @@ class DatabaseTeam(Team):
 
     # --- A day's work ---
 
-    def attempt(self, arguments):
+    def attempt(self, job):
         """At the limit on kept PVs, the team gives up the undo that the message suggests."""
         try:
-            return super().attempt(arguments)
+            return super().attempt(job)
         except Failure as failure:
             advice = re.search(r"run `kubectl delete workloadsnapshot (\S+)", str(failure))
             if not advice:
                 raise
         log(self.name, f"deletes {advice[1]}")
         self.delete("workloadsnapshot", advice[1])
-        return super().attempt(arguments)
+        return super().attempt(job)
 
     def begin(self):
         self.gitops.start()

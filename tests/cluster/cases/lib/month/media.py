@@ -8,10 +8,13 @@ import time
 
 from commands import expect, log, run
 from team import ACCESS, Team, make_pod_spec
+from vendors import VENDORS
 
 IMAGES = pathlib.Path(os.environ["IMAGES"])
 DISK_BYTES = 24 << 20
-CLASSES = ["local-path", "decant-wffc"]
+CLASSES = ["local-path", "decant-wffc", *VENDORS]
+# csi-driver-host-path cannot publish a Block volume that an earlier pod of it has created.
+BLOCK_CLASSES = ["decant-wffc", "acme"]
 
 
 @dataclasses.dataclass
@@ -20,11 +23,23 @@ class Contents:
     digest: str
 
 
+def create_photos(directory, count, random):
+    """Returns the digest of each file."""
+    directory.mkdir()
+    digests = {}
+    for number in range(count):
+        name, data = f"{number:03}.jpg", random.randbytes(random.randrange(160_000))
+        (directory / name).write_bytes(data)
+        digests[name] = hashlib.sha256(data).hexdigest()
+    return digests
+
+
 class Media(Team):
-    def __init__(self, name, seed, operations, work):
+    def __init__(self, name, seed, operations):
         super().__init__(name, seed, operations)
-        self.work = work
+        self.work = operations.work
         self.volumes = {}
+        self.next_classes = []
 
     # --- Sources ---
 
@@ -37,12 +52,8 @@ class Media(Team):
 
     def create_directory(self, name):
         """The digest is that of the files' list from sha256sum."""
-        directory, listing = self.work / name, ""
-        directory.mkdir()
-        for number in range(200):
-            data = self.random.randbytes(self.random.randrange(160_000))
-            (directory / f"{number:03}.jpg").write_bytes(data)
-            listing += f"{hashlib.sha256(data).hexdigest()}  {number:03}.jpg\n"
+        directory = self.work / name
+        listing = "".join(f"{digest}  {file}\n" for file, digest in create_photos(directory, 200, self.random).items())
         return directory, Contents(False, hashlib.sha256(listing.encode()).hexdigest())
 
     # --- Checks ---
@@ -79,9 +90,6 @@ class Media(Team):
         self.decant("schedule", "pvc/library", "--cron", "*/5 * * * *", "--keep", "3", "--to", self.get_bucket_url("library"), *ACCESS)
         self.decant("backup", "library")
 
-    def end(self):
-        """Nothing runs in the background."""
-
     def plan_tasks(self):
         return [[self.import_disk, self.clone], [self.import_disk], [self.import_archive, self.delete_pvc],
                 [self.upload_disk, self.clone, self.delete_pvc], [self.upload_directory], [self.abandon_import]]
@@ -93,15 +101,27 @@ class Media(Team):
         self.volumes[pvc] = contents
         self.check_data(pvc)
 
+    def choose_class(self):
+        """Uses every StorageClass before it repeats one."""
+        self.next_classes = self.next_classes or self.random.sample(CLASSES, len(CLASSES))
+        return self.next_classes.pop()
+
     def choose_storage(self, is_disk):
-        storage_class = self.random.choice(CLASSES)
-        is_block = is_disk and storage_class != "local-path" and self.random.random() < 0.5
+        storage_class = self.choose_class()
+        is_block = is_disk and storage_class in BLOCK_CLASSES and self.random.random() < 0.5
         return ["--storage-class", storage_class, "--volume-mode", "block" if is_block else "filesystem", "--size", "96Mi"]
 
     def import_disk(self):
         name = self.make_name("disk")
         image, contents = self.create_disk(name)
         self.populate(name, contents, "import", f"{os.environ['HTTP']}/slow/{image.name}", *self.choose_storage(True))
+
+    def import_disk_into(self, storage_class):
+        """Returns the name of the PVC, which is populated without a limit on the rate."""
+        name = self.make_name("disk")
+        image, contents = self.create_disk(name)
+        self.populate(name, contents, "import", f"{os.environ['HTTP']}/{image.name}", "--storage-class", storage_class, "--size", "96Mi")
+        return name
 
     def import_archive(self):
         name = self.make_name("photos")
@@ -121,7 +141,9 @@ class Media(Team):
 
     def clone(self):
         source = self.random.choice(sorted(self.volumes))
-        self.populate(self.make_name("clone"), self.volumes[source], "clone", source, "--storage-class", self.random.choice(CLASSES))
+        storage_class = self.choose_class()
+        mode = ["--volume-mode", "filesystem"] if storage_class == "hostpath" else []
+        self.populate(self.make_name("clone"), self.volumes[source], "clone", source, "--storage-class", storage_class, *mode)
 
     def delete_pvc(self):
         pvc = self.random.choice(sorted(self.volumes.keys() - {"library"}))

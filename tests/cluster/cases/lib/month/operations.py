@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster's administrator, who installs and upgrades Decant, runs the bucket, and causes the incidents."""
+import contextlib
 import json
 import os
 import signal
@@ -8,6 +9,7 @@ import threading
 import time
 
 from commands import CLUSTER, NODES, RELEASED, REPO, TIMEOUT, User, eventually, expect, log, name_of, run
+from vendors import VENDORS, Vendors
 
 BUCKET = f"https://{os.environ['S3_ADDRESS']}/company"
 SIGABRT_EXIT, SIGSEGV_EXIT = 134, 139
@@ -31,6 +33,14 @@ class Bucket:
     def stop(self):
         self.server.kill()
         self.server.communicate()
+
+    @contextlib.contextmanager
+    def freeze(self):
+        self.server.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.server.send_signal(signal.SIGCONT)
 
 
 class ContainerWatch:
@@ -64,10 +74,12 @@ class ContainerWatch:
 class Operations(User):
     def __init__(self, work, namespaces):
         super().__init__(CLUSTER / "kubeconfig")
+        self.work = work
         self.namespaces = namespaces
         self.ctr = run(REPO / "tests/cluster/build", "containerd").strip() + "/ctr"
         self.bucket = Bucket(work)
         self.containers = ContainerWatch()
+        self.vendors = Vendors(work)
         self.program = RELEASED / "build/bin/decant"
         self.is_upgraded = False
         self.incident = None  # Today's incident, also before it begins and after it ends.
@@ -79,10 +91,10 @@ class Operations(User):
 
     # --- Decant's releases ---
 
-    def apply_chart(self, tree):
+    def apply_chart(self, tree, *values):
         teams = [f"teams.{namespace}.serviceAccounts={{team-member}}" for namespace in self.namespaces]
         run("helm", "upgrade", "--install", "decant", tree / "deploy/helm/decant", "-n", "decant-system",
-            "--create-namespace", "--wait", f"--timeout={TIMEOUT}s", "--set", ",".join(["csi.enabled=true", *teams]))
+            "--create-namespace", "--wait", f"--timeout={TIMEOUT}s", "--set", ",".join(["csi.enabled=true", *values, *teams]))
         self.await_rollout()
 
     def await_rollout(self):
@@ -91,10 +103,11 @@ class Operations(User):
     def install(self):
         self.apply_chart(RELEASED)
         eventually(lambda: self.get("storageclass", "local-path-decant"))
+        self.vendors.install()
 
     def upgrade(self, _):
         """Follows deploy/docs/tasks/upgrade.md and the upgrade notes."""
-        self.apply_chart(REPO)
+        self.apply_chart(REPO, "catalogue.enabled=true")
         self.program = REPO / "build/bin/decant"
 
     # --- Incidents ---
@@ -111,14 +124,13 @@ class Operations(User):
         self.bucket.start()
 
     def freeze_bucket(self, random):
-        self.bucket.server.send_signal(signal.SIGSTOP)
-        time.sleep(random.uniform(15, 35))
-        self.bucket.server.send_signal(signal.SIGCONT)
+        with self.bucket.freeze():
+            time.sleep(random.uniform(15, 35))
 
     def kill_main_container(self, pod):
-        """The kubelet sorts the statuses by name, so the first one can be a sidecar's."""
+        """In a vendor's pod, that is Decant's agent. The kubelet sorts the statuses by name, so the first can be a sidecar's."""
         statuses = {status["name"]: status for status in pod["status"]["containerStatuses"]}
-        status = statuses[pod["spec"]["containers"][0]["name"]]
+        status = statuses.get("decant-node") or statuses[pod["spec"]["containers"][0]["name"]]
         if "running" not in status["state"]:
             return
         container = status["containerID"].rpartition("/")[2]
@@ -147,7 +159,12 @@ class Operations(User):
         self.kill_component("decant-controller")
 
     def kill_agents(self, _):
-        self.kill_component("decant-node")
+        with self.vendors.changing:
+            for vendor in VENDORS:
+                self.kill_pods(f"{vendor}-system", "-l", "populator.cdi.kubevirt.io/bundle-name")
+            self.kill_component("decant-node")
+            for vendor in VENDORS:
+                self.vendors.await_rollout(vendor)
 
     def kill_gateway(self, _):
         self.kill_component("decant-gateway")
@@ -187,10 +204,11 @@ class Operations(User):
         left = self.kubectl("get", "pv,volumesnapshotcontents", "-o", "name").split()
         left += self.kubectl("get", "pods,pvc,secrets,volumesnapshots", "-n", "decant-volumes", "-o", "name").split()
         left += self.kubectl("get", "namespace", *self.namespaces, "--ignore-not-found", "-o", "name").split()
-        for pattern in ("rancher/k3s/storage", "decant-csi/volumes/volumes", "decant-csi/volumes/snapshots"):
+        for pattern in ("rancher/k3s/storage", "decant-csi/volumes/volumes", "decant-csi/volumes/snapshots", "acme-csi/volumes/volumes"):
             directories = list(CLUSTER.glob(f"*/lib/{pattern}"))
             expect(directories, f"no node has {pattern}")
             left += [str(path) for directory in directories for path in directory.iterdir()]
+        left += [str(path) for path in CLUSTER.glob("*/lib/hostpath-csi/*") if path.name != "state.json"]
         expect(not left, f"left behind: {left}")
 
     def print_state(self):

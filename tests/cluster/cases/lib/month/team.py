@@ -6,9 +6,12 @@ import os
 import random
 
 from commands import CLUSTER, TIMEOUT, Failure, FinalFailure, User, eventually, expect, log
+from interruptions import Interruptions
+from jobs import describe_job
 from operations import BUCKET
 
 ACCESS = ["--secret", "bucket-login", "--ca-config-map", "bucket-ca"]
+ON_REQUEST = ["--cron", "0 0 29 2 *"]
 WAITING = {"backup", "snapshot", "restore", "undo", "move"}
 
 
@@ -28,39 +31,80 @@ def make_pvc_spec(storage_class, size, **fields):
             "resources": {"requests": {"storage": size}}, **fields}
 
 
+def mount_ledger(spec):
+    """The pod appends the rows that it acknowledges to a file in /acknowledged, for ledger.py."""
+    spec["volumes"].append({"name": "acknowledged", "hostPath": {"path": "/var/log/acknowledged"}})
+    spec["containers"][0]["volumeMounts"].append({"name": "acknowledged", "mountPath": "/acknowledged"})
+    return spec
+
+
 class Team(User):
     decryption = {}  # What an Import needs to read the team's backups.
 
     def __init__(self, name, seed, operations):
         super().__init__(CLUSTER / f"{namespace_of(name)}.editor/kubeconfig")
         self.name = name
+        self.namespace = namespace_of(name)
         self.random = random.Random(f"{seed} {name}")
         self.operations = operations
+        self.interruptions = Interruptions(name, self.kubeconfig, random.Random(f"{seed} {name} interruptions"))
         self.numbers = itertools.count(1)
         self.tested_backups = set()
+        self.failed_commands = 0
+
+    def begin(self):
+        """Sets the team up before the first day."""
+
+    def check_evening(self):
+        """Checks the team's data after each day."""
+
+    def end(self):
+        """Stops what would keep the namespace from being deleted."""
 
     def make_name(self, prefix):
         return f"{prefix}-{next(self.numbers)}"
 
+    def spread_over_days(self, sequences, days):
+        """Shuffles sequences of consecutive days among idle days, which are None."""
+        sequences = [*sequences, *[[None]] * (days - sum(map(len, sequences)))]
+        return sum(self.random.sample(sequences, len(sequences)), [])
+
+    def get_running_pod(self, app):
+        pods = [pod for pod in self.items("pods", "-l", f"app={app}") if "deletionTimestamp" not in pod["metadata"]]
+        expect(len(pods) == 1 and pods[0]["status"]["phase"] == "Running", f"{app} is not running")
+        return pods[0]
+
+    def check_class(self, pvcs, storage_class):
+        for pvc in pvcs:
+            found = self.get("pvc", pvc)["spec"]["storageClassName"]
+            expect(found == storage_class, f"{pvc} has the StorageClass {found} instead of {storage_class}")
+
+    def make_command(self, *arguments):
+        return [self.operations.program, *arguments, "-o", "json"]
+
     def run_decant(self, *arguments):
-        return json.loads(self.run(self.operations.program, *arguments, "-o", "json"))
+        return json.loads(self.run(*self.make_command(*arguments)))
 
     def decant(self, *arguments):
         """A command may fail only on the day of an incident, and has to succeed once that is over."""
         log(self.name, " ".join(["decant", *map(str, arguments)]))
+        job = describe_job(self, arguments)
         try:
-            return self.attempt(arguments)
+            return self.attempt(job)
         except Failure as failure:
-            if not self.operations.incident:
+            if isinstance(failure, FinalFailure) or not self.operations.incident:
                 raise
             log(self.name, f"will try again, because {failure}")
+            self.failed_commands += 1
         self.operations.await_calm()
-        return self.attempt(arguments)
+        return self.attempt(job)
 
-    def attempt(self, arguments):
-        """The last release waits for the outcome only with -w."""
-        waits = [] if self.operations.is_upgraded or arguments[0] not in WAITING else ["-w"]
-        return self.run_decant(*arguments, *waits, f"--timeout={TIMEOUT}s")
+    def attempt(self, job):
+        """The last release waits for the outcome only with -w, and cannot join an operation after an interruption."""
+        arguments = [*job.arguments, f"--timeout={TIMEOUT}s"]
+        if self.operations.is_upgraded:
+            return self.interruptions.run_to_end(job, self.make_command(*arguments))
+        return self.run_decant(*arguments, *(["-w"] if job.command in WAITING else []))
 
     def run_pod(self, spec, check_pending=lambda: None):
         """Returns the output of a pod that runs to its end."""
