@@ -108,11 +108,12 @@ spec:
                     file system or a zeroed block device. Default: Wait.
                 acceptedLosses:
                   type: array
-                  maxItems: 2
-                  items: {type: string, enum: [MetadataNotPreserved, UntestedStorage]}
+                  maxItems: 3
+                  items: {type: string, enum: [LiveFiles, MetadataNotPreserved, UntestedStorage]}
                   description: >-
-                    Clone a VolumeSnapshot of files although its storage loses their metadata, or has not been
-                    tested. Default: such a clone is refused.
+                    The losses that the clone may have. LiveFiles: the driver copies a PVC while pods write to it.
+                    MetadataNotPreserved: file metadata is lost. UntestedStorage: it may be lost. Default: Decant
+                    avoids these losses by waiting or by copying the source, and otherwise refuses the clone.
                 exact:
                   type: boolean
                   description: >-

@@ -9,6 +9,7 @@
 #include "claims/controller.h"
 #include "rpc/fill_error.h"
 #include "runtime/storage/kept_volume.h"
+#include "runtime/storage/traits.h"
 #include "sim/claims_world.h"
 #include "sim/etcd.h"
 #include "sim/neighbours/storage.h"
@@ -125,6 +126,68 @@ static void discard_a_copy_made_during_a_write(void)
     /* In other runs, the copy may end before the controller sees the writer. */
     sim_require_if_calm(!sim_equal(sim_latest(claim), first, "spec.volumeName"));
 }
+
+/* --- Drivers that copy live files --- */
+
+static const json_t *create_share(bool clones_volumes)
+{
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+              "{metadata: {annotations: {" DC_ANNOTATION_SNAPSHOTS_ATOMIC ": 'false'%s}}}",
+              clones_volumes ? ", " DC_ANNOTATION_EXACT_RESTORES
+                               ": 'false', " DC_ANNOTATION_EXACT_CLONES ": 'true'"
+                             : "");
+    return create_data();
+}
+
+static void await_writer_of(const json_t *data)
+{
+    const json_t *writer = start_pod(create_user("writer", data, NULL));
+
+    sim_set_content(data, "torn");
+    sim_settle();
+    const json_t *claim = create_claim("disk", create_clone("copy", OF_DATA), "");
+
+    sim_await(is_waiting_for(claim, "CloneSourceInUse"));
+    await_filled(
+        create_claim("live", create_clone("live", OF_DATA ", acceptedLosses: [LiveFiles]"), ""),
+        "torn");
+    sim_set_content(data, "v2");
+    remove_pod(writer);
+    await_filled(claim, "v2");
+}
+
+static void await_writer_before_cloning_live_files(void)
+{
+    await_writer_of(create_share(true));
+}
+
+static void await_writer_before_a_snapshot_of_live_files(void)
+{
+    await_writer_of(create_share(false));
+}
+
+static void discard_live_files_cloned_during_an_outage(void)
+{
+    const json_t *data = create_share(true);
+
+    sim_pause(&sim_provisioner, true);
+    const json_t *claim = create_claim("disk", create_clone("copy", OF_DATA), "");
+
+    sim_await(hidden_claim_of(claim));
+    sim_settle();
+    sim_stop_controller();
+    const json_t *writer = start_pod(create_user("writer", data, NULL));
+
+    sim_set_content(data, "torn");
+    sim_pause(&sim_provisioner, false);
+    sim_await(sim_copies("torn") > 1);
+    sim_set_content(data, "v2");
+    remove_pod(writer);
+    sim_start_controller(NULL);
+    await_filled(claim, "v2");
+}
+
+/* --- A restore of etcd --- */
 
 /* The provisioner is asked again after the restore, and may return the user's storage. */
 static void await_volume_after_etcd_restore(void)
@@ -603,6 +666,9 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(distinguish_reading_pods_from_writing_pods, with_agents, 1)},
     {SCENARIO(discard_a_snapshot_taken_during_a_write, with_agents, 1)},
     {SCENARIO(discard_a_copy_made_during_a_write, with_pods, 1), .certificates = true},
+    {SCENARIO(await_writer_before_cloning_live_files, with_agents, 5)},
+    {SCENARIO(await_writer_before_a_snapshot_of_live_files, with_agents, 5)},
+    {SCENARIO(discard_live_files_cloned_during_an_outage, with_agents, 5)},
     {SCENARIO(await_volume_after_etcd_restore, with_agents, 1)},
     {SCENARIO(do_not_share_a_live_snapshot_with_an_exact_clone, with_agents, 5)},
     {SCENARIO(replay_journal_in_pod, with_pods, 5), .certificates = true},

@@ -301,11 +301,13 @@ static bool is_cdi_clone(const char *clone)
            dc_is_prefix_and_uid(clone, DC_CLAIM_SOURCE_PREFIX);
 }
 
-/* A snapshot of a PVC in use is no approved version, and CDI does not take one either. */
+/* A snapshot of a DataSource in use is no approved version, and CDI takes none either. */
 static bool needs_idle_source(const struct dc_observation *s)
 {
-    return !s->cache.clone &&
-           (s->observed.origin.data_source || is_cdi_clone(s->observed.claim.source_name));
+    const struct dc_obs_origin *o = &s->observed.origin;
+
+    return !s->cache.clone && (o->copies_live_files || o->data_source ||
+                               is_cdi_clone(s->observed.claim.source_name));
 }
 
 /*
@@ -367,6 +369,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
     o->block = dc_json_text_is(v, "spec.volumeMode", "Block");
     o->bytes = dc_json_quantity(v, "spec.capacity.storage");
     o->user = describe_source_user(view, s, &writes);
+    o->copies_live_files = dc_clone_copies_live_files(view, s);
     o->written = needs_idle_source(s) && writes;
     o->unfilled = dc_judge_claim_data(s->origin, v) == DC_DATA_MISSING;
 }

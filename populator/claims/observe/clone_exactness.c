@@ -45,6 +45,22 @@ static struct dc_storage_traits get_source_traits(struct dc_view *view,
                                                       dc_view_all(view, DC_KUBE_CSIDRIVER));
 }
 
+/* A clone of a cached volume has its own spec, without the user's settings. */
+static bool accepts_loss(const struct dc_observation *s, const char *loss)
+{
+    const json_t *spec =
+        s->cache.clone ? json_object_get(s->source, "spec") : dc_observation_source_spec(s);
+
+    return dc_json_strings_contain(json_object_get(spec, "acceptedLosses"), loss);
+}
+
+/* Nothing writes to a cached volume, and an exact copy waits for its source in its own way. */
+bool dc_clone_copies_live_files(struct dc_view *view, const struct dc_observation *s)
+{
+    return !s->cache.clone && !s->observed.origin.exact && !accepts_loss(s, "LiveFiles") &&
+           get_source_traits(view, s).snapshots_atomic == DC_TRAIT_NO;
+}
+
 /* This also finds the views of version 0.4, which did not record their source. */
 static bool requests_view(const json_t *claim)
 {
@@ -117,7 +133,7 @@ static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_o
 
     o->has_exact_view = dc_get_best_exactness(t, o->offers_view) == DC_EXACT;
     if (o->snapshot && t->exact_restores != DC_EXACT && is_users_clone(s) &&
-        !dc_json_strings_contain(dc_json_at(s->source, "spec.acceptedLosses"), loss))
+        !accepts_loss(s, loss))
         o->unaccepted_loss = loss;
 }
 

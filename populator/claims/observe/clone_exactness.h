@@ -12,6 +12,9 @@
  */
 bool dc_belongs_to_export(const json_t *claim);
 
+/* Returns the value of dc_obs_origin.copies_live_files. Call it after observing the PV. */
+bool dc_clone_copies_live_files(struct dc_view *view, const struct dc_observation *s);
+
 /*
  * Observes whether the driver can clone the source with all file metadata. Call it after
  * observing the Clone's source and the PVC that a copy reads from.

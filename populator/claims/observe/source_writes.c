@@ -4,7 +4,7 @@
  * See shared/volumes/unwritten_periods.h.
  *
  * The writer's own check cannot replace this. It counts the writes to a block device on its own
- * node, and only during one try.
+ * node, and only during one try. A driver that clones a volume file by file checks nothing.
  */
 #include "observe/source_writes.h"
 
@@ -38,7 +38,8 @@ static bool reads_restored_volume(struct dc_view *view, const struct dc_observat
     const struct dc_obs_copy_source *t = &s->observed.copy_source;
     const struct dc_device_clone_spec device = dc_device_clone_of_copy(view, s);
 
-    if (!t->ready || strcmp(t->volume, s->observed.temporary_pvc.copied) != 0)
+    if (s->observed.temporary_pvc.strategy == DC_STRATEGY_CSI || !t->ready ||
+        strcmp(t->volume, s->observed.temporary_pvc.copied) != 0)
         return false;
     /* If the device's clone came too late, the worker pod has mounted the duplicate PV. */
     return !t->duplicate_pv_of[0] ||
@@ -63,10 +64,27 @@ static bool may_have_begun(const struct dc_observation *s)
 {
     const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
 
+    if (p->ours && p->strategy == DC_STRATEGY_CSI)
+        return true;
     if (!p->ours || p->generation < 1 || p->phase == DC_TEMPORARY_PVC_PENDING)
         return false;
     return !dc_writer_is_pod(p->route.writer) || p->generation > 1 || s->worker ||
            s->source_pod || dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_WRITER_NODE);
+}
+
+static bool has_ended(const struct dc_observed *o)
+{
+    if (o->temporary_pvc.route.writer != DC_WRITER_DRIVER)
+        return o->fill.state == DC_FILL_SUCCEEDED;
+    return o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND &&
+           (!o->attachment.awaits_copy || o->attachment.attached);
+}
+
+/* observe/snapshot.c checks for writes during a temporary snapshot. */
+static bool is_cloned_at_one_moment(const struct dc_observed *o)
+{
+    return o->temporary_pvc.strategy == DC_STRATEGY_CSI &&
+           !(o->origin.by_volume && o->origin.copies_live_files);
 }
 
 /* Returns 0 if the source has no period, because it is gone or a pod can write to it. */
@@ -83,12 +101,12 @@ void dc_observe_source_writes(struct dc_view *view, struct dc_entry *e,
     struct dc_observed *o = &s->observed;
 
     if (!o->origin.clone || o->origin.snapshot || s->cache.clone ||
-        o->temporary_pvc.strategy == DC_STRATEGY_CSI || o->temporary_pvc.populated[0] ||
+        is_cloned_at_one_moment(o) || o->temporary_pvc.populated[0] ||
         is_covered_by_exactness(view, s))
         return;
     const uint64_t period = hash_current_period(view, s);
 
-    if (o->fill.state != DC_FILL_SUCCEEDED)
+    if (!has_ended(o))
         e->copy.done_ms = 0;
     else if (e->copy.done_ms == 0)
         e->copy.done_ms = view->now_ms;

@@ -190,8 +190,13 @@ struct dc_obs_origin {
     enum dc_source_writes writes;
     const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
     /*
-     * Something can write to the source, and this is a CDI clone or a clone of a
-     * DataSource, which require an idle source.
+     * The driver's snapshots and clones of the source PVC do not capture one moment, and the
+     * Clone does not accept that.
+     */
+    bool copies_live_files;
+    /*
+     * Something can write to the source, which must be idle because of `copies_live_files`, or
+     * because this is a CDI clone or a clone of a DataSource.
      */
     bool written;
     /* The source's driver does not replay the file system's journal for read-only mounts. */

@@ -298,8 +298,9 @@ static bool await_idle_source(const struct dc_observed *o, struct dc_action *a)
     if (s->written)
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
-            "PVC %s in namespace %s is used by %s: waiting until nothing can write to it",
-            s->name, s->ns, s->user);
+            "PVC %s in namespace %s is used by %s: waiting until nothing can write to it%s",
+            s->name, s->ns, s->user,
+            s->copies_live_files ? ", because its driver cannot capture one moment" : "");
     else if (o->shared_snapshot.is_inconsistent)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
                     "deleting a snapshot of PVC %s that was taken while it was in use",

@@ -458,12 +458,12 @@ static bool rule_out_writes(const struct dc_observed *o, struct dc_action *a)
                 "starting over, because a pod may have written to PVC %s in namespace %s "
                 "during the copy: one has mounted it, or the controller has restarted",
                 s->name, s->ns);
-    a->gives_up = true;
+    a->gives_up = o->temporary_pvc.route.writer != DC_WRITER_DRIVER;
     return plan_discard(o, a);
 }
 
 bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
 {
-    return o->temporary_pvc.strategy == DC_STRATEGY_COPY &&
-           (discard_unfinished_copy(o, a) || rule_out_writes(o, a));
+    return (o->temporary_pvc.strategy == DC_STRATEGY_COPY && discard_unfinished_copy(o, a)) ||
+           rule_out_writes(o, a);
 }

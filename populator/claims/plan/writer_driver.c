@@ -9,7 +9,8 @@
 
 bool plan_write_by_driver(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->attachment.awaits_copy && plan_attach_anywhere(o, a))
+    if ((o->attachment.awaits_copy && plan_attach_anywhere(o, a)) ||
+        plan_discard_invalid_copy(o, a))
         return true;
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Cloned",
                 "the driver has cloned PV %s from the source (csi: %s)",

@@ -645,6 +645,9 @@ static void at_lock_due(struct dc_observed *o)
     X(loss_refused_with_copy, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = true) \
     X(loss_avoided_by_view, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
     X(loss_not_in_disk, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = true; o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x") \
+    X(live_files_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.written = o->origin.copies_live_files = true) \
+    X(live_files_written, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
+    X(live_files_unconfirmed, cloned, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED) \
     X(lossy_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.lossy = true) \
     X(unrestorable_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.unrestorable = true) \
     X(view_of_used, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", USED; o->origin.lossy = o->origin.offers_view = true) \
