@@ -5,7 +5,8 @@
 #include "base/num.h"
 #include "sim/claims_world.h"
 
-#define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
+#define OF_DATA \
+    "source: {kind: PersistentVolumeClaim, name: data}, acceptedLosses: [UntestedStorage]"
 #define OF_SNAPSHOT \
     "source: {kind: VolumeSnapshot, name: golden}, acceptedLosses: [UntestedStorage]"
 #define STRICT "sizeStep: 1Gi, pool: one, restoreSize: exact"

@@ -214,7 +214,10 @@ static void clone_a_pvc_without_a_snapshot(void)
 {
     create_class(SIM_DRIVER, DC_ANNOTATION_CLONE_STRATEGY ": csi-clone", "");
     create_user("writer", create_data("own"), NULL);
-    await_filled(create_in("own", "copy", create_clone("data", OF_DATA ", strategy: csi"), ""),
+    await_filled(create_in("own", "copy",
+                           create_clone("data", OF_DATA
+                                        ", strategy: csi, acceptedLosses: [UntestedStorage]"),
+                           ""),
                  URL);
     await_only(2);
     assert_int_equal(asked.snapshots, 0);
@@ -226,7 +229,9 @@ static void copy_from_a_read_only_view_of_a_snapshot(void)
     sim_allow_faults(false);
     create_user("writer", create_data("own"), NULL);
     sim_settle();
-    const json_t *claim = create_in("own", "copy", create_clone("data", OF_DATA), "");
+    const json_t *claim =
+        create_in("own", "copy",
+                  create_clone("data", OF_DATA ", acceptedLosses: [MetadataNotPreserved]"), "");
 
     sim_await(is_filling(claim));
     await_filled(claim, URL);

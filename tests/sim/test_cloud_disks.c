@@ -100,7 +100,7 @@ static void guard_node_during_snapshot(void)
 static void clone_into_zone_b(const char *strategy)
 {
     await_filled(create_claim("data", create_import("image", URL), IN_A), URL);
-    const json_t *clone = create_clone("copy", OF_DATA);
+    const json_t *clone = create_clone("copy", OF_DATA ", acceptedLosses: [UntestedStorage]");
     const json_t *claims[] = {create_claim("by-class", clone, "storageClassName: zone-b"),
                               create_on_node("by-pod", clone, 2)};
 

@@ -13,6 +13,7 @@
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "restores/restores.h"
+#include "runtime/cdi_names.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
@@ -28,24 +29,24 @@
 #define EXACT     DC_ANNOTATION_EXACT_RESTORES
 #define OUTLIVE   SIM_SNAPSHOTS_OUTLIVE ": 'true', "
 
-/* What can be read exactly. */
-enum { PVCS = 1, SNAPSHOTS = 2, ORPHANED_SNAPSHOTS = 4 };
+/* Which snapshots can be read exactly. A PVC always can. */
+enum { SNAPSHOTS = 1, ORPHANED_SNAPSHOTS = 2 };
 
 static const struct storage {
     const char *name, *annotations, *parameters;
     unsigned exact;
     const char *indication; /* The loss of a WorkloadSnapshot, or NULL. */
 } storages[] = {
-    {"disk", OUTLIVE EXACT ": 'true'", "", PVCS | SNAPSHOTS | ORPHANED_SNAPSHOTS, NULL},
+    {"disk", OUTLIVE EXACT ": 'true'", "", SNAPSHOTS | ORPHANED_SNAPSHOTS, NULL},
     {"cephfs", OUTLIVE EXACT ": read-only", "restores: lossy, readOnlyRestores: view",
-     PVCS | SNAPSHOTS, NULL},
+     SNAPSHOTS, NULL},
     {"nfs",
      OUTLIVE EXACT ": 'false', " DC_ANNOTATION_READ_ONLY_VIEWS
                    ": 'false', " DC_ANNOTATION_EXACT_CLONES ": 'true'",
-     "restores: archive, snapshotSize: used", PVCS, "MetadataNotPreserved"},
+     "restores: archive, snapshotSize: used", 0, "MetadataNotPreserved"},
     {"unlisted", "", "restores: archive", 0, "UntestedStorage"},
     {"thick", EXACT ": 'true', " DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'",
-     "restores: refused", PVCS, "NotRestorable"},
+     "restores: refused", 0, "NotRestorable"},
 };
 
 /* What happens to the source volume. */
@@ -185,26 +186,60 @@ static void take_a_snapshot(void)
     assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT) > 0, !loss);
 }
 
-static const json_t *create_pvc_clone(void)
+static bool is_untested(void)
+{
+    return strcmp(current.storage->name, "unlisted") == 0;
+}
+
+static const json_t *create_pvc_clone(const char *name, const char *options)
 {
     sim_settle();
     sim_allow_faults(true);
     return create_claim(
-        "copy", create_clone("copy", "source: {kind: PersistentVolumeClaim, name: data}"),
+        name,
+        create_clone(
+            name, sim_text("source: {kind: PersistentVolumeClaim, name: data}, %s", options)),
         READ_ONLY);
 }
 
 static void clone_idle_pvc(void)
 {
     create_source();
-    await_clone(create_pvc_clone(), current.storage->exact & PVCS);
+    await_clone(create_pvc_clone("copy", ""), true);
 }
 
+/* The driver of "nfs" clones the volume itself, and that of "cephfs" offers a view. */
 static void clone_used_pvc(void)
 {
     create_source();
-    create_user("writer", get_source(), NULL);
-    await_clone(create_pvc_clone(), current.storage->exact & PVCS);
+    const json_t *writer = create_user("writer", get_source(), NULL);
+    const json_t *claim = create_pvc_clone("copy", "");
+
+    if (is_untested()) {
+        sim_await(is_waiting_for(claim, "CloneSourceInUse"));
+        await_clone(create_pvc_clone("live", "acceptedLosses: [UntestedStorage]"), false);
+        sim_delete(writer);
+    }
+    await_clone(claim, true);
+}
+
+static void accept_loss(const json_t *claim, const json_t *clone)
+{
+    sim_await(is_waiting_for(claim, "CloneRefused"));
+    sim_patch(clone, "{spec: {acceptedLosses: [%s]}}",
+              is_untested() ? "UntestedStorage" : "MetadataNotPreserved");
+}
+
+static void clone_pvc_by_driver(void)
+{
+    const bool is_exact = !is_untested() && !has_views();
+
+    create_source();
+    const json_t *claim = create_pvc_clone("copy", "strategy: csi");
+
+    if (!is_exact)
+        accept_loss(claim, sim_get(DC_KUBE_CLONE, NS, "copy"));
+    await_clone(claim, is_exact);
 }
 
 static void clone_snapshot(void)
@@ -216,12 +251,31 @@ static void clone_snapshot(void)
     const json_t *claim = create_claim("copy", clone, READ_ONLY);
 
     cause_incident();
-    if (!is_snapshot_exact()) {
-        sim_await(is_waiting_for(claim, "CloneRefused"));
-        sim_patch(clone, "{spec: {acceptedLosses: [%s]}}",
-                  current.storage->indication ? current.storage->indication
-                                              : "MetadataNotPreserved");
-    }
+    if (!is_snapshot_exact())
+        accept_loss(claim, clone);
+    await_clone(claim, is_snapshot_exact());
+}
+
+/* Returns a PVC and a Clone of the snapshot, like those that a DataVolume creates. */
+static const json_t *create_datavolume_clone(int number, const char *content_type)
+{
+    const char *name = sim_text("datavolume-0f8fad5b-d9cb-469f-a165-7086772895%02d", number);
+    const json_t *clone = create_clone(
+        name, sim_text("source: {kind: VolumeSnapshot, name: %s}", get_volume_snapshot_name()));
+
+    return create_claim_with(
+        name, clone, sim_text("annotations: {" DC_ANNOTATION_CDI_CONTENT ": %s}", content_type),
+        READ_ONLY);
+}
+
+static void clone_snapshot_for_datavolumes(void)
+{
+    snapshot_source();
+    await_clone(create_datavolume_clone(1, "kubevirt"), is_snapshot_exact());
+    const json_t *claim = create_datavolume_clone(2, "archive");
+
+    if (!is_snapshot_exact())
+        accept_loss(claim, sim_get(DC_KUBE_CLONE, NS, sim_name(claim)));
     await_clone(claim, is_snapshot_exact());
 }
 
@@ -231,8 +285,11 @@ static void cache_snapshot(void)
     const json_t *clone = create_clone(
         "copy", sim_text("source: {kind: VolumeSnapshot, name: %s}, cache: {spares: 1}",
                          get_volume_snapshot_name()));
+    const json_t *claim = create_claim("cloned", clone, READ_ONLY);
 
-    await_clone(create_claim("cloned", clone, READ_ONLY), is_snapshot_exact());
+    if (!is_snapshot_exact())
+        accept_loss(claim, clone);
+    await_clone(claim, is_snapshot_exact());
     await_clone(create_claim("spare", clone, READ_ONLY), is_snapshot_exact());
 }
 
@@ -316,24 +373,36 @@ static void restore_stopped_backup(void)
     sim_run_for(2 * SIM_DAY);
 }
 
-static void outlive_cache(void)
+static void outlive_cache(const char *content_type, bool is_exact)
 {
-    const json_t *import =
-        sim_create("{kind: Import, metadata: {namespace: " NS
-                   ", name: image}, spec: {http: {url: '" URL "'}, cache: {spares: 1}}}");
+    const json_t *import = sim_create("{kind: Import, metadata: {namespace: " NS
+                                      ", name: image}, spec: {http: {url: '" URL
+                                      "'}, contentType: %s, cache: {spares: 1}}}",
+                                      content_type);
     const json_t *claims[2];
 
     sim_source(URL)->content = DATA;
     for (size_t i = 0; i < DC_LEN(claims); i++) {
         claims[i] = create_claim(sim_text("model-%zu", i), import, READ_ONLY);
-        await_clone(claims[i], current.storage->exact & PVCS);
+        await_clone(claims[i], is_exact);
     }
     assert_int_equal(sim_source(URL)->fills, 1);
     sim_allow_faults(true);
     sim_delete(import);
     sim_await(sim_count(DC_KUBE_PV, NULL) == DC_LEN(claims));
     for (size_t i = 0; i < DC_LEN(claims); i++)
-        await_clone(claims[i], current.storage->exact & PVCS);
+        await_clone(claims[i], is_exact);
+}
+
+/* A disk image needs no file metadata, so an untested driver may clone it. */
+static void cache_disk_image(void)
+{
+    outlive_cache("kubevirt", !is_untested());
+}
+
+static void cache_archive(void)
+{
+    outlive_cache("archive", true);
 }
 
 /* Version 0.4 bound views to users' PVCs, and did not record their source. */
@@ -390,11 +459,14 @@ static const struct operation {
     {"snapshot", take_a_snapshot, ONLY(KEPT), NEEDS_NOTHING},
     {"clone-idle", clone_idle_pvc, ONLY(KEPT), NEEDS_NOTHING},
     {"clone-used", clone_used_pvc, ONLY(KEPT), NEEDS_RESTORES},
+    {"clone-by-driver", clone_pvc_by_driver, ONLY(KEPT), NEEDS_RESTORES},
     {"clone-snapshot", clone_snapshot, ALL, NEEDS_RESTORES},
+    {"datavolume", clone_snapshot_for_datavolumes, ONLY(KEPT), NEEDS_RESTORES},
     {"backup", back_up_snapshot, ALL, NEEDS_RESTORES},
     {"restore", restore_twice, ONLY(KEPT) | ONLY(DELETED_BEFORE), NEEDS_RESTORES},
     {"stopped-backup", restore_stopped_backup, ONLY(KEPT), NEEDS_NOTHING},
-    {"cache", outlive_cache, ONLY(KEPT), NEEDS_NOTHING},
+    {"cache", cache_disk_image, ONLY(KEPT), NEEDS_NOTHING},
+    {"cache-archive", cache_archive, ONLY(KEPT), NEEDS_NOTHING},
     {"cache-snapshot", cache_snapshot, ONLY(KEPT), NEEDS_RESTORES},
     {"released-view", keep_released_view, ONLY(KEPT), NEEDS_VIEWS},
     {"released-view", refuse_broken_view, ONLY(DELETED_BEFORE), NEEDS_VIEWS},

@@ -10,6 +10,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "observe/clone_exactness.h"
 #include "observe/clone_grants.h"
 #include "observe/growth.h"
 #include "observe/placement.h"
@@ -252,6 +253,15 @@ static void reject_unexpanded_volume(struct dc_view *view, const json_t *cached,
         return;
     c->state = DC_CACHED_UNUSABLE;
     c->problem = "its volume is expanded only when a pod mounts it";
+}
+
+/* Releases up to 0.6.0 cached a lossy clone although nobody had accepted the loss. */
+static void reject_lossy_volume(struct dc_view *view, struct dc_observation *s)
+{
+    if (!dc_clone_rejects_volume(s, get_volume(view, s->cache.claim)))
+        return;
+    s->observed.cache.state = DC_CACHED_UNUSABLE;
+    s->observed.cache.problem = "its volume may lack file metadata";
 }
 
 /*
@@ -523,6 +533,7 @@ static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
         check_freshness(view, e, s);
     await_pod_watch(view, e, s);
     reject_bypassed_cache(e, c);
+    reject_lossy_volume(view, s);
     if (c->state != DC_CACHED_READY)
         return;
     s->cache.first = s->cache.claim;

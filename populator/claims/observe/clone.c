@@ -13,7 +13,6 @@
 
 #include "base/num.h"
 #include "base/text/json.h"
-#include "base/text/uid_name.h"
 #include "observe/clone_exactness.h"
 #include "observe/clone_fallback.h"
 #include "observe/clone_grants.h"
@@ -291,23 +290,12 @@ static const char *describe_attached_node(struct dc_observation *s, const char *
     return s->user;
 }
 
-/*
- * Whether the Clone was generated for a DataVolume or for a PVC with CDI's annotations. This is
- * decided by its name, which ends in a UID and is immutable in the PVC's dataSourceRef.
- */
-static bool is_cdi_clone(const char *clone)
-{
-    return dc_is_prefix_and_uid(clone, DC_DATAVOLUME_SOURCE_PREFIX) ||
-           dc_is_prefix_and_uid(clone, DC_CLAIM_SOURCE_PREFIX);
-}
-
 /* A snapshot of a DataSource in use is no approved version, and CDI takes none either. */
 static bool needs_idle_source(const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
 
-    return !s->cache.clone && (o->copies_live_files || o->data_source ||
-                               is_cdi_clone(s->observed.claim.source_name));
+    return !s->cache.clone && (o->copies_live_files || o->data_source || dc_is_cdi_clone(s));
 }
 
 /*

@@ -4,14 +4,17 @@
 
 #include <string.h>
 
+#include "base/text/text.h"
 #include "base/text/text_list.h"
+#include "base/text/uid_name.h"
 #include "observe/reader.h"
-#include "runtime/cache_names.h"
+#include "runtime/cdi_names.h"
 #include "runtime/read_lock_names.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/restored_claim.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
+#include "shared/source_spec/source_spec.h"
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
@@ -26,6 +29,14 @@ bool dc_belongs_to_export(const json_t *claim)
 
     return uid && strncmp(name, DC_EXPORT_ID_PREFIX, prefix) == 0 &&
            strncmp(name + prefix, uid, strlen(uid)) == 0;
+}
+
+bool dc_is_cdi_clone(const struct dc_observation *s)
+{
+    const char *clone = s->observed.claim.source_name;
+
+    return dc_is_prefix_and_uid(clone, DC_DATAVOLUME_SOURCE_PREFIX) ||
+           dc_is_prefix_and_uid(clone, DC_CLAIM_SOURCE_PREFIX);
 }
 
 static struct dc_storage_traits get_source_traits(struct dc_view *view,
@@ -106,24 +117,36 @@ static void observe_permitted_routes(struct dc_view *view, const struct dc_stora
 }
 
 /*
- * Whether a user has written the Clone. Restores and exports report the loss themselves, and
- * CDI's kinds and the cache copy disk images, which lose nothing. A backup tool's restore has
- * no Clone that could accept a loss.
+ * Restores and exports report a loss themselves. A backup tool's restore has no Clone that
+ * could accept one.
  */
-static bool is_users_clone(const struct dc_observation *s)
+static bool is_part_of_operation(const struct dc_observation *s)
 {
     const json_t *owner;
     size_t i;
 
-    json_array_foreach (dc_json_at(s->source, "metadata.ownerReferences"), i, owner) {
-        const char *version = dc_json_text_or_empty(owner, "apiVersion");
+    json_array_foreach (dc_json_at(s->source, "metadata.ownerReferences"), i, owner)
+        if (dc_starts_with(dc_json_text_or_empty(owner, "apiVersion"), DC_PROTECTION_GROUP "/"))
+            return true;
+    return dc_has_implicit_source(s->claim);
+}
 
-        if (strstr(version, DC_PROTECTION_GROUP "/") || strstr(version, "cdi.kubevirt.io/"))
-            return false;
-    }
-    return dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Clone") &&
-           !dc_has_implicit_source(s->claim) &&
-           (s->observed.origin.data_source || !dc_json_label(s->claim, DC_LABEL_CACHE));
+/* CDI's kinds and cached Imports state whether the volume has only a disk image. */
+static bool needs_file_metadata(const struct dc_observation *s)
+{
+    if (s->observed.claim.block || is_part_of_operation(s))
+        return false;
+    if (strcmp(s->observed.claim.source_kind, "Import") == 0)
+        return dc_source_is_tree(json_object_get(s->source, "spec"));
+    return !dc_is_cdi_clone(s) ||
+           dc_annotation_equals(s->claim, DC_ANNOTATION_CDI_CONTENT, "archive") ||
+           dc_annotation_equals(s->origin, DC_ANNOTATION_CDI_CONTENT, "archive");
+}
+
+bool dc_clone_rejects_volume(const struct dc_observation *s, const json_t *volume)
+{
+    return dc_json_annotation(volume, DC_ANNOTATION_NOT_PRESERVED) && needs_file_metadata(s) &&
+           !accepts_loss(s, "MetadataNotPreserved") && !accepts_loss(s, "UntestedStorage");
 }
 
 static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_observation *s)
@@ -132,8 +155,7 @@ static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_o
     const char *loss = o->lossy ? "MetadataNotPreserved" : "UntestedStorage";
 
     o->has_exact_view = dc_get_best_exactness(t, o->offers_view) == DC_EXACT;
-    if (o->snapshot && t->exact_restores != DC_EXACT && is_users_clone(s) &&
-        !accepts_loss(s, loss))
+    if (t->exact_restores != DC_EXACT && needs_file_metadata(s) && !accepts_loss(s, loss))
         o->unaccepted_loss = loss;
 }
 
@@ -166,7 +188,7 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
         return;
     o->by_volume =
         (t.exact_clones == DC_TRAIT_YES && (t.exact_restores != DC_EXACT || o->unrestorable)) ||
-        (!o->lossy && dc_class_clones_volumes(view, s->class));
+        (!o->lossy && !o->unaccepted_loss && dc_class_clones_volumes(view, s->class));
 }
 
 const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observation *s,

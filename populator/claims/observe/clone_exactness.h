@@ -12,6 +12,15 @@
  */
 bool dc_belongs_to_export(const json_t *claim);
 
+/*
+ * Whether the Clone was generated for a DataVolume or for a PVC with CDI's annotations. This is
+ * decided by its name, which ends in a UID and is immutable in the PVC's dataSourceRef.
+ */
+bool dc_is_cdi_clone(const struct dc_observation *s);
+
+/* Whether a cached PV lacks file metadata that the PVC needs. */
+bool dc_clone_rejects_volume(const struct dc_observation *s, const json_t *volume);
+
 /* Returns the value of dc_obs_origin.copies_live_files. Call it after observing the PV. */
 bool dc_clone_copies_live_files(struct dc_view *view, const struct dc_observation *s);
 

@@ -145,8 +145,8 @@ struct dc_obs_origin {
     /* Restoring a snapshot into a writable volume is known to lose file metadata. */
     bool lossy;
     /*
-     * The name of the loss that such a restore would cause, if the Clone has to accept it and
-     * does not. Otherwise NULL.
+     * The name of the loss that a writable restore would cause, if the PVC needs its file
+     * metadata and the Clone does not accept that loss. Otherwise NULL.
      */
     const char *unaccepted_loss;
     bool has_exact_view; /* A copy avoids that loss, by reading a read-only view. */

@@ -95,8 +95,12 @@ static bool can_zero_added_space(const struct dc_observed *o)
 /* Returns why a copy is better than having the driver restore a snapshot, or NULL. */
 static const char *explain_unsuitable_restore(const struct dc_obs_origin *s)
 {
-    if (s->by_volume || s->becomes_view || s->requested_strategy == DC_STRATEGY_CSI)
+    if (s->by_volume || s->becomes_view)
         return NULL;
+    const char *loss = plan_explain_unaccepted_loss(s);
+
+    if (loss || s->requested_strategy == DC_STRATEGY_CSI)
+        return loss;
     /*
      * Unless the snapshot can be mounted in place, copying it would need the same restore
      * first.
@@ -178,22 +182,30 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* A Block volume gets only the contents of disk.img, which are always exact. */
+/* The patch replaces the list, because no clone can have two losses that are refused. */
+static bool advise_accepting(const struct dc_observed *o, const char *loss, struct dc_action *a)
+{
+    if (!o->cache.is_cache_pvc)
+        plan_advise_owner(o, a,
+                          ". To accept this: kubectl patch clone %s -n %s --type merge -p "
+                          "'{\"spec\":{\"acceptedLosses\":[\"%s\"]}}'",
+                          o->claim.source_name, o->claim.ns, loss);
+    return plan_choose_action(a, DC_ACT_REST);
+}
+
+/* A source PVC needs no such check, because it can be copied without a snapshot. */
 static bool refuse_lossy_clone(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (!s->unaccepted_loss || o->claim.block ||
+    if (!s->unaccepted_loss || !s->snapshot ||
         (s->has_exact_view && a->strategy == DC_STRATEGY_COPY))
         return false;
-    plan_report(
-        a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
-        "the storage %s file metadata such as owners or ACLs when it restores "
-        "VolumeSnapshot %s. To accept this: kubectl patch clone %s -n %s --type merge -p "
-        "'{\"spec\":{\"acceptedLosses\":[\"%s\"]}}'",
-        s->lossy ? "loses" : "is untested, and may lose", s->name, o->claim.source_name,
-        o->claim.ns, s->unaccepted_loss);
-    return plan_choose_action(a, DC_ACT_REST);
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                "the storage %s file metadata such as owners or ACLs when it restores "
+                "VolumeSnapshot %s",
+                s->lossy ? "loses" : "is untested, and may lose", s->name);
+    return advise_accepting(o, s->unaccepted_loss, a);
 }
 
 /*

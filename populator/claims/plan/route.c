@@ -94,6 +94,14 @@ bool plan_refuse_route(const struct dc_observed *o, struct dc_action *a)
     return refuse_class(o, a) || plan_refuse_access_mode(o, a) || lacks_writer(o, a);
 }
 
+const char *plan_explain_unaccepted_loss(const struct dc_obs_origin *s)
+{
+    if (!s->unaccepted_loss || s->snapshot)
+        return NULL;
+    return s->lossy ? "the storage loses file metadata when it restores a snapshot"
+                    : "the storage is untested, so its snapshots may lose file metadata";
+}
+
 const char *plan_explain_no_snapshot(const struct dc_obs_origin *s)
 {
     if (!plan_has_text(s->snapshot_class))
@@ -102,7 +110,7 @@ const char *plan_explain_no_snapshot(const struct dc_obs_origin *s)
         return "the driver cannot restore it";
     if (s->lossy && !s->offers_view)
         return "restoring it loses file metadata. To accept that, clone a VolumeSnapshot";
-    return NULL;
+    return s->has_exact_view ? NULL : plan_explain_unaccepted_loss(s);
 }
 
 bool plan_can_read_scratch_volume(const struct dc_observed *o)

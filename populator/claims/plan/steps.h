@@ -52,6 +52,8 @@ plan_step plan_refuse_route;
 struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy);
 /* Returns why a worker pod must copy the source of a Clone, or NULL if an agent can. */
 const char *plan_why_no_agent_copies(const struct dc_observed *o);
+/* Returns what a snapshot of a source PVC would lose without the user's consent, or NULL. */
+const char *plan_explain_unaccepted_loss(const struct dc_obs_origin *s);
 /* Returns why a source PVC cannot be copied through a snapshot, or NULL. */
 const char *plan_explain_no_snapshot(const struct dc_obs_origin *s);
 /* Whether a worker pod can read a restored snapshot in place of a duplicate PV. */

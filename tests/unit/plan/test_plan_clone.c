@@ -39,6 +39,8 @@ static void at_handed(struct dc_observed *o)
 #define USED (o->origin.user = "pod db", o->copy_source.class = "slow")
 #define LARGER \
     (o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN, o->origin.bytes = o->claim.request_bytes - 1)
+#define UNTESTED \
+    (o->claim.block = o->origin.block = false, o->origin.unaccepted_loss = "UntestedStorage")
 #define LAZY     o->attachment.needed = o->attachment.awaits_copy = true
 #define VERIFIED o->origin.exact = true, o->origin.requested_strategy = DC_STRATEGY_COPY
 
@@ -644,7 +646,14 @@ static void at_lock_due(struct dc_observed *o)
     X(loss_refused_with_csi, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
     X(loss_refused_with_copy, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = true) \
     X(loss_avoided_by_view, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
-    X(loss_not_in_disk, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = true; o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x") \
+    X(loss_refused_for_cache, snapshot, REST, Failed, "CloneRefused", UNTESTED; o->cache.is_cache_pvc = true) \
+    X(untested_pvc_is_copied, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", UNTESTED) \
+    X(untested_pvc_used, clone, REST, Pending, "CloneSourceInUse", UNTESTED; USED) \
+    X(untested_pvc_pinned, clone, REST, Failed, "CloneRefused", UNTESTED; o->origin.requested_strategy = DC_STRATEGY_CSI) \
+    X(untested_pvc_has_exact_clones, clone, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", UNTESTED; o->origin.by_volume = true) \
+    X(untested_pvc_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->origin.unaccepted_loss = "x") \
+    X(used_pvc_has_exact_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", UNTESTED; USED; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
+    X(used_pvc_has_untested_view, clone, REST, Pending, "CloneSourceInUse", UNTESTED; USED; o->origin.lossy = o->origin.offers_view = true) \
     X(live_files_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.written = o->origin.copies_live_files = true) \
     X(live_files_written, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
     X(live_files_unconfirmed, cloned, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED) \
