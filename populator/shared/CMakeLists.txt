@@ -16,8 +16,8 @@ decant_library(shared CONVERSION
         volumes/cache_pvc.c volumes/class_traits.c volumes/clone_origin.c volumes/clone_source_pvc.c volumes/device_clone.c
         volumes/new_pv_binding.c volumes/node_selection.c volumes/operation_copy.c volumes/permitted_routes.c
         volumes/quantity.c volumes/quota.c volumes/read_lock.c volumes/scratch_class.c
-        volumes/temporary_snapshot.c volumes/unreachable_volumes.c volumes/unwritten_periods.c
-        volumes/upgrade_exception.c
+        volumes/temporary_snapshot.c volumes/trusted_attributes.c volumes/unreachable_volumes.c
+        volumes/unwritten_periods.c volumes/upgrade_exception.c
         worker_pod/call_pod.c worker_pod/worker_affinity.c worker_pod/worker_image.c worker_pod/worker_launch.c
         worker_pod/worker_pod.c worker_pod/worker_settings.c worker_pod/worker_state.c
     LINK decant_backup_manifests decant_age decant_base decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime decant_schedules decant_rpc)

@@ -187,6 +187,21 @@ static void discard_live_files_cloned_during_an_outage(void)
     await_filled(claim, "v2");
 }
 
+/* --- Exact copies --- */
+
+static void refuse_an_exact_copy_of_files_by_a_pod(void)
+{
+    create_data();
+    allow_worker_pods();
+    const json_t *clone = create_clone("copy", OF_DATA ", exact: true");
+    const json_t *claim = create_claim("disk", clone, "");
+
+    sim_await(is_waiting_for(claim, "CloneRefused"));
+    assert_null(hidden_claim_of(claim));
+    sim_patch(clone, "{spec: {acceptedLosses: [MetadataNotPreserved]}}");
+    await_filled(claim, "v1");
+}
+
 /* --- A restore of etcd --- */
 
 /* The provisioner is asked again after the restore, and may return the user's storage. */
@@ -669,6 +684,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(await_writer_before_cloning_live_files, with_agents, 5)},
     {SCENARIO(await_writer_before_a_snapshot_of_live_files, with_agents, 5)},
     {SCENARIO(discard_live_files_cloned_during_an_outage, with_agents, 5)},
+    {SCENARIO(refuse_an_exact_copy_of_files_by_a_pod, with_pods, 1), .certificates = true},
     {SCENARIO(await_volume_after_etcd_restore, with_agents, 1)},
     {SCENARIO(do_not_share_a_live_snapshot_with_an_exact_clone, with_agents, 5)},
     {SCENARIO(replay_journal_in_pod, with_pods, 5), .certificates = true},

@@ -574,7 +574,8 @@ static void continue_protected_clone(void)
 
 static void continue_exact_clone_of_files(void)
 {
-    keep_copy_after_restart(start_copy("exact: true", "Filesystem"));
+    keep_copy_after_restart(
+        start_copy("exact: true, acceptedLosses: [MetadataNotPreserved]", "Filesystem"));
 }
 
 #define OPERATION(function, routes) \

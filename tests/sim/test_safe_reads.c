@@ -373,7 +373,8 @@ static void cancel_export_before_its_snapshot_is_bound(void)
 static void retake_snapshot_of_exact_copy_after_a_write(void)
 {
     sim_pause(&sim_snapshot_uploader, true);
-    const json_t *claim = start_clone("copy", "exact: true");
+    const json_t *claim =
+        start_clone("copy", "exact: true, acceptedLosses: [MetadataNotPreserved]");
 
     sim_await(sim_copies(DATA) > 1);
     const json_t *pod = try_pod();

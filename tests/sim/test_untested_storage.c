@@ -15,10 +15,11 @@
 #include "sim/core/generated.h"
 #include "sim/exports_fixture.h"
 
-#define NS   "app"
-#define DATA "orders"
-#define PVC  "PersistentVolumeClaim"
-#define HINT "FastPathAvailable"
+#define NS    "app"
+#define DATA  "orders"
+#define PVC   "PersistentVolumeClaim"
+#define HINT  "FastPathAvailable"
+#define EXACT "exact: true, acceptedLosses: [MetadataNotPreserved]"
 
 static const struct storage {
     const char *name, *annotations, *parameters;
@@ -165,7 +166,7 @@ static void push_without_duplicate(void)
 static void direct_mode_permits_no_duplicate(void)
 {
     set_trait(DC_ANNOTATION_SAFE_DIRECT_MODE, "'true'");
-    await_copy(start_copy("exact: true"));
+    await_copy(start_copy(EXACT));
     const json_t *export = start_push();
 
     sim_await(export_is(export, "Succeeded", "Pushed"));
@@ -209,7 +210,7 @@ static void upgrade_when_copy_has_duplicate(void)
 static void upgrade_during_exact_copy(void)
 {
     declare(DC_ANNOTATION_SAFE_DUPLICATES);
-    const json_t *claim = start_copy("exact: true");
+    const json_t *claim = start_copy(EXACT);
 
     sim_await(sim_running_fills() > 0);
     upgrade();

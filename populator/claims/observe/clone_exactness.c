@@ -19,6 +19,7 @@
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/permitted_routes.h"
+#include "shared/volumes/trusted_attributes.h"
 
 bool dc_belongs_to_export(const json_t *claim)
 {
@@ -159,6 +160,16 @@ static void observe_snapshot_loss(const struct dc_storage_traits *t, struct dc_o
         o->unaccepted_loss = loss;
 }
 
+static void observe_pod_loss(struct dc_observation *s)
+{
+    static const char loss[] = "MetadataNotPreserved";
+    struct dc_obs_origin *o = &s->observed.origin;
+
+    if (o->exact && !o->block && needs_file_metadata(s) &&
+        dc_may_have_trusted_attributes(s->source_volume) && !accepts_loss(s, loss))
+        o->unaccepted_pod_loss = loss;
+}
+
 void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -179,6 +190,7 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
     o->becomes_view = o->offers_view && o->snapshot && s->observed.claim.read_only &&
                       dc_belongs_to_export(s->claim);
     observe_snapshot_loss(&t, s);
+    observe_pod_loss(s);
     if (!o->snapshot)
         observe_permitted_routes(view, &t, s);
     /* Only a proxy PVC in the source's namespace can be cloned without a duplicate PV. */

@@ -166,6 +166,8 @@ struct dc_obs_origin {
     bool by_volume; /* The driver should clone the volume directly, without a snapshot. */
     bool allocates; /* The value of spec.preallocation. */
     bool exact;     /* spec.exact: copy the unused source itself, and verify the copy. */
+    /* Like `unaccepted_loss`, for an exact copy by a pod, which cannot see trusted.*. */
+    const char *unaccepted_pod_loss;
     enum dc_refused refused;
     /*
      * The allowedTopologies of the PVC's StorageClass exclude every node that can reach the

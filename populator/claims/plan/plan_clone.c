@@ -208,6 +208,18 @@ static bool refuse_lossy_clone(const struct dc_observed *o, struct dc_action *a)
     return advise_accepting(o, s->unaccepted_loss, a);
 }
 
+static bool refuse_inexact_pod(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->origin.unaccepted_pod_loss || !plan_why_no_agent_copies(o))
+        return false;
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                "the copy may not be exact: a pod has to copy the files of PVC %s, and cannot "
+                "see any trusted.* extended attributes. Mainly the layers of container images "
+                "have those",
+                o->origin.name);
+    return advise_accepting(o, o->origin.unaccepted_pod_loss, a);
+}
+
 /*
  * Returns the minimum PVC size for a source of `bytes`. It is 0 where only the agent can check
  * the fit: from Filesystem to Block, and for an exact copy of files, which may shrink.
@@ -329,7 +341,7 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
     if (await_usable_source(o, a) || drop_outdated_objects(o, a) || reject_small_claim(o, a) ||
         plan_await_consumer(o, a))
         return true;
-    if (choose_strategy(o, a) || refuse_lossy_clone(o, a))
+    if (choose_strategy(o, a) || refuse_lossy_clone(o, a) || refuse_inexact_pod(o, a))
         return true;
     choose_bytes(o, a);
     if (await_idle_source(o, a))

@@ -2,15 +2,12 @@
 /* restores/metadata_loss.c - refuses a loss of file metadata that the user does not expect. */
 #include "restores/metadata_loss.h"
 
-#include <string.h>
-
-#include "base/num.h"
 #include "base/text/buf.h"
-#include "base/text/text.h"
 #include "chain/manifests_header.h"
 #include "restores/move_command.h"
 #include "runtime/process/runtime.h"
 #include "schedules/snapshot_losses.h"
+#include "shared/volumes/trusted_attributes.h"
 
 #define ADVISE_ACCEPTING \
     "To accept that, add --accept-loss " DC_INDICATION_LOSSY " (spec.acceptedLosses)"
@@ -23,12 +20,7 @@ static bool accepts_loss(const json_t *object)
     return dc_losses_from_json(dc_json_at(object, "spec.acceptedLosses")) & DC_LOSS_METADATA;
 }
 
-/*
- * --- Moves by pods ---
- *
- * Without CAP_SYS_ADMIN, listxattr(2) omits trusted.* and reports no error, so a worker or
- * reader pod cannot tell whether files have such attributes. Setting them takes it too.
- */
+/* --- Moves by pods --- */
 
 /* The route can change until the copy is complete. The new PV then shows the last one. */
 static bool is_copied_by_pod(const struct dc_wr_observation *s, const struct dc_wr_objects *x)
@@ -41,31 +33,14 @@ static bool is_copied_by_pod(const struct dc_wr_observation *s, const struct dc_
                               DC_ANNOTATION_MODE);
 }
 
-/*
- * Linux has no handler for trusted.* on NFS and SMB: see nfs4_xattr_handlers in
- * fs/nfs/nfs4proc.c, and cifs_xattr_handlers in fs/smb/client/xattr.c.
- */
-static bool is_nfs_or_smb(const json_t *pv)
-{
-    static const char *const drivers[] = {"nfs.csi.k8s.io", "smb.csi.k8s.io", "efs.csi.aws.com",
-                                          "file.csi.azure.com", "filestore.csi.storage.gke.io"};
-    const char *type = dc_json_text_or_empty(pv, "spec.csi.fsType");
-
-    for (size_t i = 0; i < DC_LEN(drivers); i++)
-        if (dc_json_text_is(pv, "spec.csi.driver", drivers[i]))
-            return true;
-    return dc_json_at(pv, "spec.nfs") || dc_json_at(pv, "spec.azureFile") ||
-           dc_starts_with(type, "nfs") || strcmp(type, "cifs") == 0;
-}
-
 static void check_moved_claim(struct dc_wr_observation *s, const struct dc_wr_objects *x)
 {
     dc_autobuf struct dc_buf command = DC_BUF(COMMAND_MAX);
     const json_t *pv =
         dc_view_get(s->view, DC_KUBE_PV, NULL, dc_json_str(x->claim, "spec.volumeName"));
 
-    if (!x->copy || dc_json_text_is(x->copy, "spec.volumeMode", "Block") || is_nfs_or_smb(pv) ||
-        !is_copied_by_pod(s, x))
+    if (!x->copy || dc_json_text_is(x->copy, "spec.volumeMode", "Block") ||
+        !dc_may_have_trusted_attributes(pv) || !is_copied_by_pod(s, x))
         return;
     (void)dc_ws_refuse(
         &s->observed.objection, DC_LOSS_REFUSED,

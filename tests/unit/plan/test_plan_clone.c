@@ -657,6 +657,8 @@ static void at_lock_due(struct dc_observed *o)
     X(live_files_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.written = o->origin.copies_live_files = true) \
     X(live_files_written, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
     X(live_files_unconfirmed, cloned, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED) \
+    X(trusted_by_agent, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", VERIFIED; o->origin.unaccepted_pod_loss = "MetadataNotPreserved") \
+    X(trusted_by_pod, clone, REST, Failed, "CloneRefused", VERIFIED; NO_AGENTS; o->origin.unaccepted_pod_loss = "MetadataNotPreserved") \
     X(lossy_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.lossy = true) \
     X(unrestorable_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.unrestorable = true) \
     X(view_of_used, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", USED; o->origin.lossy = o->origin.offers_view = true) \
