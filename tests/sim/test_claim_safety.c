@@ -234,6 +234,29 @@ static void await_volume_after_etcd_restore(void)
     assert_string_equal(sim_content(claim), URL "2");
 }
 
+/* Only the two agents know that the user has had the volume. */
+static void keep_volume_after_etcd_restore_without_agents(void)
+{
+    sim_allow_faults(false);
+    allow_worker_pods();
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(sim_running_fills() == 1);
+    sim_save_etcd();
+    await_filled(claim, URL);
+    sim_set_content(claim, "orders");
+    sim_stop_controller();
+    sim_restore_etcd();
+    sim_set_agent_ready("node-1", false);
+    sim_set_agent_ready("node-2", false);
+    sim_allow_faults(true);
+    sim_start_controller(NULL);
+    sim_await(is_bound(claim));
+    sim_settle();
+    assert_string_equal(sim_content(claim), URL);
+    assert_int_equal(sim_copies("orders"), 1);
+}
+
 /*
  * The plain Clone's snapshot is taken while the disk is in use, but becomes ready only after
  * the writer has exited.
@@ -686,6 +709,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(discard_live_files_cloned_during_an_outage, with_agents, 5)},
     {SCENARIO(refuse_an_exact_copy_of_files_by_a_pod, with_pods, 1), .certificates = true},
     {SCENARIO(await_volume_after_etcd_restore, with_agents, 1)},
+    {SCENARIO(keep_volume_after_etcd_restore_without_agents, with_pods, 3),
+     .certificates = true},
     {SCENARIO(do_not_share_a_live_snapshot_with_an_exact_clone, with_agents, 5)},
     {SCENARIO(replay_journal_in_pod, with_pods, 5), .certificates = true},
     {SCENARIO(replay_journal_without_group, with_pods, 1), .certificates = true},

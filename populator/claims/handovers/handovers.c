@@ -78,6 +78,7 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     facts.recorded_claim_uid = t.handover ? t.handover->claim_uid : "";
     facts.recorded_volume_uid = t.handover ? t.handover->volume_uid : "";
     o->volume.history = dc_judge_attempt_history(o, &facts);
+    o->volume.lacks_witnesses = t.verdict.lacks_witnesses && !facts.etcd_was_restored;
     o->volume.asked_ms = t.asked_ms;
     o->volume.silent_agent = t.silent_agent;
     s->handover = t.handover;

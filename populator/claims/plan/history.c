@@ -40,6 +40,19 @@ static bool has_quorum(const struct dc_agent_answers *all, uint64_t number)
     return number <= (all->by_all_but_one == UINT64_MAX ? all->by_all : all->by_all_but_one);
 }
 
+/*
+ * The agent that writes a volume is the first to record its handover. Its answer suffices, so
+ * that a few broken nodes do not restart every import whenever the controller restarts.
+ */
+static struct dc_history_verdict judge_without_quorum(const struct dc_history_query *query)
+{
+    const struct dc_agent_progress *writer = query->writer;
+
+    return (struct dc_history_verdict){.history = DC_HISTORY_UNVERIFIED,
+                                       .lacks_witnesses = !writer || !writer->has_log ||
+                                                          writer->answered < query->number};
+}
+
 struct dc_history_verdict dc_judge_history(const struct dc_agent_answers *all,
                                            const struct dc_history_query *query)
 {
@@ -61,7 +74,7 @@ struct dc_history_verdict dc_judge_history(const struct dc_agent_answers *all,
     else if (has_quorum(all, query->number))
         v.history = all->has_logs ? DC_HISTORY_UNUSED : DC_HISTORY_UNVERIFIED;
     else if (query->waited_ms >= ABSENCE_MS)
-        v.history = DC_HISTORY_UNVERIFIED;
+        return judge_without_quorum(query);
     return v;
 }
 
@@ -144,7 +157,7 @@ enum dc_history dc_judge_attempt_history(const struct dc_observed *o,
         return interpret_handover(o, f);
     if (!found_no_handover(f->agents))
         return f->agents.history;
-    if (f->etcd_was_restored)
+    if (f->etcd_was_restored || f->agents.lacks_witnesses)
         return f->is_spare ? DC_HISTORY_GIVEN_TO_OTHER : DC_HISTORY_MAYBE_USED;
     if (o->temporary_pvc.route.supply == DC_SUPPLY_SPARE && !f->agents.all_have_answered)
         return DC_HISTORY_GIVEN_TO_OTHER;

@@ -58,6 +58,8 @@ struct dc_history_verdict {
     bool all_have_answered;
     /* The result is pending because the agent that wrote the volume has not answered. */
     bool awaits_writer;
+    /* The result is unverified, and the absent agents may have all records of a handover. */
+    bool lacks_witnesses;
 };
 
 struct dc_history_verdict dc_judge_history(const struct dc_agent_answers *all,

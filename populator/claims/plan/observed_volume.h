@@ -31,6 +31,8 @@ struct dc_obs_volume {
      */
     uint64_t asked_ms;
     const char *silent_agent;
+    /* DC_HISTORY_MAYBE_USED is due only to absent agents. Nothing points to an etcd restore. */
+    bool lacks_witnesses;
 };
 
 /*

@@ -33,9 +33,11 @@ void plan_await_history(const struct dc_observed *o, struct dc_action *a)
 static bool keep_volume_and_restart(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "VolumeKept",
-                "PV %s may have been in use before etcd was restored. It is kept, and the PVC "
-                "gets another volume",
-                o->temporary_pvc.volume_name);
+                "PV %s %s. It is kept, and the PVC gets another volume",
+                o->temporary_pvc.volume_name,
+                o->volume.lacks_witnesses
+                    ? "may have been in use, which the unreachable agents cannot rule out"
+                    : "may have been in use before etcd was restored");
     return plan_discard(o, a);
 }
 
@@ -98,6 +100,10 @@ bool plan_recover(const struct dc_observed *o, struct dc_action *a)
     if ((history != DC_HISTORY_GIVEN_TO_CLAIM && history != DC_HISTORY_MAYBE_USED) ||
         o->temporary_pvc.route.supply == DC_SUPPLY_SPARE)
         return false;
+    /* Nobody is asked about a mere suspicion, and only writing the volume could do harm. */
+    if (o->volume.lacks_witnesses)
+        return o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND &&
+               !plan_has_text(o->temporary_pvc.populated) && keep_volume_and_restart(o, a);
     if (history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
         return await_volume(o, a);
     if (o->temporary_pvc.phase != DC_TEMPORARY_PVC_BOUND) {

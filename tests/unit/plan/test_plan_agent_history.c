@@ -81,10 +81,28 @@ TEST(a_ready_writer_must_answer)
                     .awaits_writer);
 }
 
-#define SPARE(expected, answer, complete, restored)                                       \
-    assert_int_equal(                                                                     \
-        dc_judge_spare_history(                                                           \
-            (struct dc_history_verdict){DC_HISTORY_##answer, complete, false}, restored), \
+static bool lacks_witnesses(const char *cluster, const struct dc_agent_progress *writer)
+{
+    return judge(cluster,
+                 (struct dc_history_query){.number = 1, .waited_ms = 60000, .writer = writer})
+        .lacks_witnesses;
+}
+
+TEST(without_a_quorum_only_the_writer_is_a_witness)
+{
+    assert_true(lacks_witnesses("add", NULL));
+    assert_true(lacks_witnesses("add", &agents['d']));
+    assert_true(lacks_witnesses("odd", &agents['o']));
+    assert_false(lacks_witnesses("add", &agents['a']));
+    assert_false(lacks_witnesses("ad", NULL));
+    assert_false(lacks_witnesses("", NULL));
+}
+
+#define SPARE(expected, answer, complete, restored)                                        \
+    assert_int_equal(                                                                      \
+        dc_judge_spare_history((struct dc_history_verdict){.history = DC_HISTORY_##answer, \
+                                                           .all_have_answered = complete}, \
+                               restored),                                                  \
         DC_HISTORY_##expected)
 
 TEST(a_spare_needs_every_agent)
@@ -139,6 +157,7 @@ TEST(only_the_recorded_volume_counts_as_populated)
     ATTEMPT(pending, UNKNOWN, true, HANDED_OVER, f.is_spare = true);
     ATTEMPT(pending, UNKNOWN, true, HANDED_OVER, o.temporary_pvc.phase = DC_TEMPORARY_PVC_LOST);
     ATTEMPT(deferred, UNKNOWN, true, HANDED_OVER);
+    ATTEMPT(bound, MAYBE_USED, true, f.agents.lacks_witnesses = true);
     ATTEMPT(bound, MAYBE_USED, true, f.etcd_was_restored = true);
     ATTEMPT(bound, GIVEN_TO_OTHER, true, f.etcd_was_restored = f.is_spare = true);
     ATTEMPT(bound, PENDING, true, f.etcd_was_restored = true,

@@ -12,6 +12,9 @@
     HISTORY(MAYBE_USED);   \
     o->volume.kept = true; \
     o->claim.accepted_volume = ""
+#define NO_WITNESS       \
+    HISTORY(MAYBE_USED); \
+    o->volume.lacks_witnesses = true
 #define GOING o->claim.deleting = true
 #define SPARE                                        \
     o->temporary_pvc.route.supply = DC_SUPPLY_SPARE; \
@@ -79,6 +82,9 @@
     X(doubt_complete, populated, REBIND, Rebinding, "Rebinding", IN_DOUBT)                    \
     X(doubt_deleted, bound, RECLAIM_RETAIN, Failed, "ClaimDeleted", HISTORY(MAYBE_USED);      \
       GOING; PRIVATE)                                                                         \
+    X(no_witness_keeps, bound, RECLAIM_RETAIN, Pending, "VolumeKept", NO_WITNESS; PRIVATE)    \
+    X(no_witness_provisions, pending, REST, Provisioning, "Provisioning", NO_WITNESS)         \
+    X(no_witness_complete, populated, REBIND, Rebinding, "Rebinding", NO_WITNESS)             \
     X(files_without_witness, failed, RECLAIM_RETAIN, Pending, "VolumeNotEmpty", NOT_EMPTY;    \
       HISTORY(UNVERIFIED))
 
