@@ -18,19 +18,49 @@
 #include "shared/volumes/operation_copy.h"
 #include "shared/volumes/unwritten_periods.h"
 
+/*
+ * Returns the PVC's entry in an operation of this kind that is in progress, if the operation
+ * has asked for a copy of the Clone's source. `source_key` is that PVC's field in the entry.
+ */
+static struct dc_operation_copy find_running_copy(struct dc_view *view,
+                                                  const struct dc_observation *s,
+                                                  enum dc_kube_kind kind,
+                                                  const char *source_key)
+{
+    const struct dc_operation_copy copy = dc_find_operation_copy(view, s->claim, kind);
+    const struct dc_obs_origin *o = &s->observed.origin;
+
+    if (dc_json_text_is(copy.operation, "status.phase", "InProgress") &&
+        dc_json_text_is(copy.volume, source_key, o->name) &&
+        strcmp(o->ns, dc_namespace(s->claim)) == 0 && !json_object_get(copy.volume, "copyUID"))
+        return copy;
+    return (struct dc_operation_copy){0};
+}
+
+static struct dc_operation_copy find_restore(struct dc_view *view,
+                                             const struct dc_observation *s)
+{
+    return find_running_copy(view, s, DC_KUBE_WORKLOADRESTORE, "sourceClaimName");
+}
+
 /* A move or a snapshot with consistency Stop keeps pods away until its copy is complete. */
 static bool is_fenced(struct dc_view *view, const struct dc_observation *s)
 {
-    return dc_find_operation_copy(view, s->claim, DC_KUBE_WORKLOADRESTORE).volume ||
-           dc_find_operation_copy(view, s->claim, DC_KUBE_WORKLOADSNAPSHOT).volume;
+    return dc_stop_is_held(find_restore(view, s).operation) ||
+           dc_stop_is_held(
+               find_running_copy(view, s, DC_KUBE_WORKLOADSNAPSHOT, "claimName").operation);
 }
 
-/* Only files are compared with the source at the end. A disk is merely read back. */
+/*
+ * Files are compared with the source at the end, and a restore of a snapshot's copy with the
+ * recorded checksum. Any other disk is merely read back.
+ */
 static bool is_covered_by_exactness(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
 
-    return o->origin.exact && (is_fenced(view, s) || (!o->origin.block && !o->claim.block));
+    return o->origin.exact && ((!o->origin.block && !o->claim.block) || is_fenced(view, s) ||
+                               json_object_get(find_restore(view, s).volume, "contentSum"));
 }
 
 static bool reads_restored_volume(struct dc_view *view, const struct dc_observation *s)

@@ -20,6 +20,7 @@
  */
 #pragma once
 #include "runtime/frame/reconciler.h"
+#include "shared/volumes/operation_copy.h"
 
 /* An operation and the objects that it has read from the API server. All are borrowed. */
 struct dc_stop {
@@ -80,8 +81,6 @@ const json_t *dc_stop_get_reference(const json_t *operation, const json_t *recor
 enum dc_kube_kind dc_stop_get_kind(const json_t *operation, const json_t *record);
 /* Returns the Unix time at which the operation began its latest stop, or 0. */
 int64_t dc_stop_get_time(const json_t *operation);
-/* Whether the status asks for the fence. */
-bool dc_stop_is_held(const json_t *operation);
 
 /* Appends the items of a list to `all`, with the kind that they lack. */
 void dc_stop_append_items(json_t *all, const char *kind, const json_t *items);

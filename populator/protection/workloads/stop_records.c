@@ -55,13 +55,6 @@ int64_t dc_stop_get_time(const json_t *operation)
     return dc_time_s(dc_stop_get_section(json_object_get(operation, "status")), "stopTime");
 }
 
-bool dc_stop_is_held(const json_t *operation)
-{
-    return dc_json_bool(operation, "status.fenced") ||
-           dc_json_text_is(operation, "status.copy.phase", "Stopping") ||
-           dc_json_text_is(operation, "status.copy.phase", "Copying");
-}
-
 /* --- Workloads --- */
 
 void dc_stop_append_items(json_t *all, const char *kind, const json_t *items)

@@ -15,3 +15,10 @@ struct dc_operation_copy dc_find_operation_copy(struct dc_view *v, const json_t 
         operation,
         dc_json_find(dc_json_at(operation, "status.volumes"), "copyName", dc_name(claim))};
 }
+
+bool dc_stop_is_held(const json_t *operation)
+{
+    return dc_json_bool(operation, "status.fenced") ||
+           dc_json_text_is(operation, "status.copy.phase", "Stopping") ||
+           dc_json_text_is(operation, "status.copy.phase", "Copying");
+}

@@ -14,3 +14,6 @@ struct dc_operation_copy {
  */
 struct dc_operation_copy dc_find_operation_copy(struct dc_view *v, const json_t *claim,
                                                 enum dc_kube_kind kind);
+
+/* Whether the status of a WorkloadSnapshot or WorkloadRestore asks for the fence. */
+bool dc_stop_is_held(const json_t *operation);

@@ -185,10 +185,13 @@ TEST(a_static_volume_is_reused_only_after_our_own_attempt)
 }
 
 /* Judges an exact copy of a disk that is in progress, although its source has no period. */
-static bool may_source_be_written(struct observe_world *w, struct dc_observation *s)
+static bool may_source_be_written(struct observe_world *w, struct dc_observation *s,
+                                  const char *source_ns)
 {
     struct dc_entry entry = {0};
 
+    s->observed.origin.ns = source_ns;
+    s->observed.origin.name = "data";
     s->observed.origin.clone = s->observed.origin.exact = s->observed.origin.block = true;
     dc_observe_source_writes(w->view, &entry, s);
     return s->observed.origin.writes == DC_WRITES_POSSIBLE;
@@ -197,19 +200,34 @@ static bool may_source_be_written(struct observe_world *w, struct dc_observation
 #define OWNED_BY(kind)                          \
     observe_merge(w, DC_KUBE_PVC, "ns", "disk", \
                   "{'metadata':{'ownerReferences':[{'kind':'" kind "','name':'op'}]}}")
-#define OPERATION(kind, copy)                                                \
-    view_put_text(w->view, kind,                                             \
-                  "{'metadata':{'namespace':'ns','name':'op','uid':'op-1'}," \
-                  "'status':{'volumes':[{'copyName':'" copy "'}]}}")
+#define OPERATION(kind, status, volume)                                                       \
+    view_put_text(w->view, DC_KUBE_##kind,                                                    \
+                  "{'metadata':{'namespace':'ns','name':'op','uid':'op-1'},'status':{" status \
+                  ",'volumes':[{" volume "}]}}")
+#define RESTORE(status, volume) \
+    OWNED_BY("WorkloadRestore"), OPERATION(WORKLOADRESTORE, status, volume)
+#define SNAPSHOT(status, volume) \
+    OWNED_BY("WorkloadSnapshot"), OPERATION(WORKLOADSNAPSHOT, status, volume)
+#define RUNNING        "'phase':'InProgress'"
+#define FENCED         RUNNING ",'fenced':true"
+#define COPYING        RUNNING ",'copy':{'phase':'Copying'}"
+#define MOVED          "'copyName':'disk','sourceClaimName':'data'"
+#define COPIED         "'copyName':'disk','claimName':'data'"
+#define CHECKED(...)   EXPECT(may_source_be_written(w, &s, "ns"), (void)o, __VA_ARGS__)
+#define UNCHECKED(...) EXPECT(!may_source_be_written(w, &s, "ns"), (void)o, __VA_ARGS__)
 
-TEST(only_a_copy_that_its_operation_lists_is_fenced)
+TEST(only_the_copy_that_a_stop_is_waiting_for_is_fenced)
 {
-    EXPECT(may_source_be_written(w, &s), (void)o);
-    EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"));
-    EXPECT(may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"),
-           OPERATION(DC_KUBE_WORKLOADRESTORE, "other"));
-    EXPECT(!may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadRestore"),
-           OPERATION(DC_KUBE_WORKLOADRESTORE, "disk"));
-    EXPECT(!may_source_be_written(w, &s), (void)o, OWNED_BY("WorkloadSnapshot"),
-           OPERATION(DC_KUBE_WORKLOADSNAPSHOT, "disk"));
+    CHECKED((void)0);
+    CHECKED(OWNED_BY("WorkloadRestore"));
+    UNCHECKED(RESTORE(FENCED, MOVED));
+    UNCHECKED(RESTORE(RUNNING, MOVED ",'contentSum':'x'"));
+    CHECKED(RESTORE(RUNNING, MOVED));
+    CHECKED(RESTORE("'phase':'Succeeded'", MOVED ",'contentSum':'x'"));
+    CHECKED(RESTORE(FENCED, "'copyName':'other','sourceClaimName':'data'"));
+    CHECKED(RESTORE(FENCED, "'copyName':'disk','sourceClaimName':'other'"));
+    EXPECT(may_source_be_written(w, &s, "other"), (void)o, RESTORE(FENCED, MOVED));
+    UNCHECKED(SNAPSHOT(COPYING, COPIED));
+    CHECKED(SNAPSHOT(RUNNING, COPIED));
+    CHECKED(SNAPSHOT(COPYING, COPIED ",'copyUID':'u-0'"));
 }
