@@ -5,17 +5,18 @@
  */
 #include "claims/controller.h"
 #include "exports/controller.h"
+#include "sim/claims_world.h"
 #include "sim/exports_fixture.h"
-#include "sim/neighbours/agent.h"
+#include "sim/neighbours/readers.h"
 
 #define VOLUMES "decant-volumes"
 
-static const json_t *export_tenant_disk(const char *parameters)
+static const json_t *create_disk(const char *parameters)
 {
     sim_allow_faults(false);
     sim_create_file("deploy/worker/podtemplate.yaml");
     sim_create("{kind: StorageClass, metadata: {name: tenant}, provisioner: " SIM_DRIVER
-               ", reclaimPolicy: Retain, parameters: {encryptionKMSID: vault, %s}}",
+               ", reclaimPolicy: Retain, parameters: {%s}}",
                parameters);
     const json_t *claim = sim_create(
         "{kind: PersistentVolumeClaim, metadata: {namespace: shop, name: disk}, spec: "
@@ -25,9 +26,15 @@ static const json_t *export_tenant_disk(const char *parameters)
     sim_await(sim_content(claim));
     sim_set_content(claim, "monday");
     sim_allow_faults(true);
+    return claim;
+}
+
+static const json_t *export_tenant_disk(const char *parameters)
+{
+    create_disk(sim_text("encryptionKMSID: vault, %s", parameters));
     const json_t *export = create_export("shop", "out", "PersistentVolumeClaim", "disk", "");
 
-    sim_within(2 * SIM_MINUTE, export_is(export, "Ready", "Ready"));
+    sim_within(3 * SIM_MINUTE, export_is(export, "Ready", "Ready"));
     const json_t *server = json_array_get(dc_json_at(sim_latest(export), "status.servers"), 0);
 
     assert_string_equal(sim_served(dc_json_str(server, "id")), "monday");
@@ -54,13 +61,55 @@ static void clones_in_the_namespace(void)
 
 static void expect_fallback(const json_t *export)
 {
-    sim_await(sim_events(export, "DeviceShared") > 0);
+    assert_non_null(sim_find_reader("shop"));
+    assert_int_equal(sim_events(export, "DeviceShared"), 0);
     expect_only_the_original(export);
 }
 
 static void exports_without_cloning(void)
 {
     expect_fallback(export_tenant_disk("clones: 'false'"));
+}
+
+static void exports_the_original_without_reader_pods(void)
+{
+    sim_obstruct_readers("shop", SIM_READERS_REFUSED);
+    const json_t *export = export_tenant_disk("clones: 'false'");
+
+    sim_await(sim_events(export, "DeviceShared") > 0);
+    expect_only_the_original(export);
+}
+
+static void copy_disk(const char *options, bool has_readers)
+{
+    create_disk("clones: 'false', snapshots: 'false'");
+    if (!has_readers)
+        sim_obstruct_readers("shop", SIM_READERS_REFUSED);
+    const json_t *claim = create_claim(
+        "copy",
+        sim_create("{kind: Clone, metadata: {namespace: shop, name: copy}, spec: {source: "
+                   "{kind: PersistentVolumeClaim, name: disk}, %s}}",
+                   options),
+        "volumeMode: Block");
+
+    sim_await(sim_running_fills() > 0 && (sim_find_reader("shop") != NULL) == has_readers);
+    await_filled(claim, "monday");
+    sim_require_if_calm((sim_events(claim, "DeviceShared") == 0) == has_readers);
+}
+
+static void copies_without_cloning(void)
+{
+    copy_disk("strategy: copy", true);
+}
+
+static void copies_exactly_without_cloning(void)
+{
+    copy_disk("exact: true", true);
+}
+
+static void copies_the_original_without_reader_pods(void)
+{
+    copy_disk("strategy: copy", false);
 }
 
 static bool refuse_proxies(const struct sim_request *request, struct sim_reply *ret)
@@ -91,6 +140,10 @@ static const char *const args[] = {"--upload-url=https://gateway.example.org", N
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(clones_in_the_namespace), .max_runs = 8},
     {SCENARIO(exports_without_cloning), .max_runs = 1},
+    {SCENARIO(exports_the_original_without_reader_pods), .max_runs = 1},
+    {SCENARIO(copies_without_cloning), .max_runs = 3},
+    {SCENARIO(copies_exactly_without_cloning), .max_runs = 3},
+    {SCENARIO(copies_the_original_without_reader_pods), .max_runs = 3},
     {SCENARIO(exports_with_a_full_quota), .serve = refuse_proxies, .max_runs = 1},
 };
 

@@ -16,6 +16,8 @@
 #include "sim/claims_world.h"
 #include "sim/core/generated.h"
 #include "sim/exports_fixture.h"
+#include "sim/neighbours/readers.h"
+#include "sim/neighbours/storage.h"
 #include "sim/stops.h"
 #include "snapshots/controller.h"
 
@@ -391,6 +393,8 @@ static void retake_snapshot_of_exact_copy_after_a_write(void)
 /*
  * With duplicates declared safe, the controller creates the same objects as 0.5.0. Faults wait
  * for the upgrade: after a crash this version starts over, and would trust that declaration.
+ * If a device cannot be cloned, this version first deletes the duplicate and tries a reader
+ * pod. So until the upgrade, deleting is harmless and reader pods are refused.
  */
 static void allow_duplicates(bool is_allowed)
 {
@@ -399,6 +403,10 @@ static void allow_duplicates(bool is_allowed)
               "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": '%s'}}}",
               is_allowed ? "true" : "false");
     world.allows_duplicates = is_allowed;
+    (void)dc_json_put(
+        (json_t *)(uintptr_t)sim_traits_at(dc_json_str(world.volume, "spec.csi.volumeHandle")),
+        "watchesPVs", json_string(is_allowed ? "false" : "true"));
+    sim_obstruct_readers(NS, is_allowed ? SIM_READERS_REFUSED : SIM_READERS_RUN);
     sim_allow_faults(!is_allowed);
     sim_start_controller(NULL);
 }

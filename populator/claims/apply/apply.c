@@ -617,9 +617,11 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
                                     a->failed_node);
     if (a->growth.count > run->entry->growth.count)
         run->entry->growth = a->growth;
+    const bool falls_back = dc_record_fallback(run->entry, run->s, a);
+
     if (record_abandoned_attempt(run, a))
         return;
-    if (dc_record_fallback(run->entry, run->s, a) && !actions[a->kind])
+    if (falls_back && !actions[a->kind])
         dc_plan_again(run);
     if (!actions[a->kind]) {
         dc_wake_in(out, a->wait_ms);

@@ -102,7 +102,7 @@ static void observe_permitted_routes(struct dc_view *view, const struct dc_stora
     const struct dc_permitted_routes routes = dc_get_permitted_routes(
         view, s->observer->agents, s->source_volume, dc_is_duplicate_established(s));
 
-    if (routes.duplicate_pv)
+    if (routes.duplicate_pv && o->refused != DC_REFUSED_DEVICE)
         return;
     o->forbids_duplicates = true;
     o->is_untested = !routes.read_lock;

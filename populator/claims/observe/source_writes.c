@@ -59,7 +59,7 @@ static bool is_covered_by_exactness(struct dc_view *view, const struct dc_observ
 {
     const struct dc_observed *o = &s->observed;
 
-    return o->origin.exact && ((!o->origin.block && !o->claim.block) || is_fenced(view, s) ||
+    return o->origin.exact && ((!o->origin.block && !o->claim.block) || o->origin.is_fenced ||
                                json_object_get(find_restore(view, s).volume, "contentSum"));
 }
 
@@ -130,6 +130,7 @@ void dc_observe_source_writes(struct dc_view *view, struct dc_entry *e,
 {
     struct dc_observed *o = &s->observed;
 
+    o->origin.is_fenced = o->origin.exact && is_fenced(view, s);
     if (!o->origin.clone || o->origin.snapshot || s->cache.clone ||
         is_cloned_at_one_moment(o) || o->temporary_pvc.populated[0] ||
         is_covered_by_exactness(view, s))

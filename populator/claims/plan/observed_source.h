@@ -86,6 +86,8 @@ enum dc_refused {
     DC_REFUSED_RESTORE,
     DC_REFUSED_SNAPSHOT,
     DC_REFUSED_ZEROING, /* The agent could not zero the added space of a larger clone. */
+    DC_REFUSED_DEVICE, /* Cloning a Block volume for a worker pod, so a reader pod serves it. */
+    DC_REFUSED_READER, /* That reader pod cannot run, so the worker reads the original. */
 };
 
 /* A Clone's wait for the driver to take a snapshot, restore it or expand the volume. */
@@ -189,6 +191,8 @@ struct dc_obs_origin {
     bool lacks_read_fence;
     /* A scratch volume is known to equal the source, and needs no proxy PVC. */
     bool has_exact_scratch;
+    /* A move or a snapshot is keeping pods away from the source, for this exact copy. */
+    bool is_fenced;
     enum dc_source_writes writes;
     const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
     /*
@@ -226,7 +230,7 @@ enum dc_device_clone_step {
     DC_DEVICE_CLONE_WAIT,
     DC_DEVICE_CLONE_BIND,
     DC_DEVICE_CLONE_READY,
-    DC_DEVICE_CLONE_REFUSED, /* The driver has refused, so the pod reads the original device. */
+    DC_DEVICE_CLONE_REFUSED, /* The driver has refused, or has not answered in time. */
 };
 
 /*

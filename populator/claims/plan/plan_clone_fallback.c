@@ -115,6 +115,8 @@ const char *plan_explain_driver_refusal(const struct dc_observed *o)
         [DC_REFUSED_RESTORE] = "the driver did not restore the snapshot",
         [DC_REFUSED_SNAPSHOT] = "the driver did not take a snapshot",
         [DC_REFUSED_ZEROING] = "the extra space in the driver's clone could not be zeroed",
+        [DC_REFUSED_DEVICE] = "the driver did not clone the source",
+        [DC_REFUSED_READER] = "the driver did not clone the source",
     };
 
     if (plan_must_expand(o) && !o->class.expands)
@@ -195,6 +197,22 @@ bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a)
         "discarding the driver's clone, because its extra space could not be zeroed: %.300s",
         o->fill.message);
     return plan_start_over(o, a);
+}
+
+/*
+ * A worker pod that reads the original device can block a pod of the source on its node. During
+ * a stop there is no such pod, and starting over would prolong the downtime.
+ */
+bool plan_device_clone_refused(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->origin.is_fenced || o->origin.refused == DC_REFUSED_READER)
+        return false;
+    a->refused = DC_REFUSED_DEVICE;
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneFallback",
+                "the driver did not clone PVC %s for the worker pod, so a reader pod reads it: "
+                "%.300s",
+                o->origin.name, o->copy_source.problem);
+    return plan_drop_copy_source(o, a);
 }
 
 static bool is_expansion_refused(const struct dc_observed *o, struct dc_action *a)

@@ -219,9 +219,10 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
 {
     enum dc_device_clone_step step = o->copy_source.device;
 
-    if (step == DC_DEVICE_CLONE_NONE || step == DC_DEVICE_CLONE_READY ||
-        step == DC_DEVICE_CLONE_REFUSED)
+    if (step == DC_DEVICE_CLONE_NONE || step == DC_DEVICE_CLONE_READY)
         return false;
+    if (step == DC_DEVICE_CLONE_REFUSED)
+        return plan_device_clone_refused(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "CloningDevice",
                 "waiting for %s to clone PV %s, so that the worker pod does not block pods "
                 "that use PVC %s",

@@ -38,11 +38,14 @@ static void report_wait(const struct dc_observed *o, enum dc_phase phase, struct
 /* Starts over if the reader is blocked, and another route has become permitted. */
 static bool leave_blocked_reader(const struct dc_observed *o, struct dc_action *a)
 {
-    const bool has_other_route =
-        o->reader.state == DC_OBS_READER_BLOCKED && !dc_copy_needs_reader(o);
+    const bool replaces_duplicate = o->origin.refused == DC_REFUSED_DEVICE;
+    const bool is_blocked = o->reader.state == DC_OBS_READER_BLOCKED;
 
-    if (!has_other_route && !o->writer.given_up)
+    if (!(is_blocked && (replaces_duplicate || !dc_copy_needs_reader(o))) &&
+        !o->writer.given_up)
         return false;
+    if (is_blocked && replaces_duplicate)
+        a->refused = DC_REFUSED_READER;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                 "starting over, because PVC %s has to be read in another way", o->origin.name);
     a->gives_up = true;

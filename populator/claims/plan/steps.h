@@ -296,6 +296,8 @@ bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a);
  * instead. Call it after a permanent failure. Returns false unless the driver made the clone.
  */
 bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a);
+/* Changes to a reader pod if the driver has not cloned the source device for a worker pod. */
+bool plan_device_clone_refused(const struct dc_observed *o, struct dc_action *a);
 /*
  * For a volume that mounts a snapshot in place: waits until the snapshot's source volume is
  * protected from deletion, or starts over if that volume is gone.

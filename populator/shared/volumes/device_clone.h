@@ -13,7 +13,8 @@
  *         -> bind the new PV -> the worker mounts the clone
  *
  * The clone is owned by the duplicate PV's PVC, and is deleted with it. A driver that cannot
- * clone is asked to restore a snapshot. If that fails too, the worker mounts the duplicate PV.
+ * clone is asked to restore a snapshot. If that fails too, a reader pod serves the volume. The
+ * worker mounts the duplicate PV only if no reader pod can run, or if a stop keeps pods away.
  *
  * If the driver forbids a duplicate PV, an export has a placeholder instead of that PV's PVC.
  * The clone is then always restored from a snapshot of the user's volume, in either volume

@@ -23,6 +23,7 @@ static void choose(struct scene *s)
         .allows_snapshot = IS("snapshots"),
         .has_snapshot = IS("begun"),
         .snapshot_failed = IS("failed"),
+        .device_clone_failed = IS("uncloned"),
         .reader_failed = IS("blocked")};
 
     scene_add(s, true, "%s", dc_ex_route_name(dc_ex_choose_route(&facts)));
@@ -34,6 +35,8 @@ TEST(a_reader_pod_is_used_where_nothing_cheaper_works)
         {"nothing else is permitted", "", "ReaderPod"},
         {"a blocked reader without an alternative", "blocked=true", "ReaderPod"},
         {"a duplicate is permitted", "duplicates=true", "DuplicatePV"},
+        {"its device cannot be cloned", "duplicates=true uncloned=true", "ReaderPod"},
+        {"nor can a reader run", "duplicates=true uncloned=true blocked=true", "DuplicatePV"},
         {"an agent is better than a duplicate", AGENT "duplicates=true", "Agent"},
         {"no agent is ready", "allowed=true duplicates=true", "DuplicatePV"},
         {"a listed driver waits for its agent", "allowed=true listed=true duplicates=true",

@@ -437,8 +437,10 @@ static void at_lock_due(struct dc_observed *o)
     X(early_duplicate_outdated, provisioned_first, DELETE_COPY_SOURCE, NONE, "", o->copy_source.is_outdated = true) \
     X(early_device, provisioned_first, CLONE_DEVICE, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
-    X(early_device_refused, provisioned_first, RECORD_FILL, Provisioning, "DeviceShared", \
+    X(early_device_refused, provisioned_first, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", \
       (o->copy_source.device = DC_DEVICE_CLONE_REFUSED, o->copy_source.problem = "no clones")) \
+    X(early_device_refused_in_stop, provisioned_first, RECORD_FILL, Provisioning, "DeviceShared", \
+      (o->copy_source.device = DC_DEVICE_CLONE_REFUSED, o->copy_source.problem = "no clones", o->origin.is_fenced = true)) \
     X(early_begins, provisioned_first, RECORD_FILL, NONE, "", ) \
     X(copied, copied, RECORD_FILL, NONE, "", ) \
     X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
@@ -588,8 +590,10 @@ static void at_lock_due(struct dc_observed *o)
       o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
     X(device_cloned, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->copy_source.device = DC_DEVICE_CLONE_READY) \
-    X(device_shared, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "DeviceShared", \
+    X(device_refused, duplicate_pv, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", \
       o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
+    X(device_shared, duplicate_pv, CREATE_TEMPORARY_PVC, Provisioning, "DeviceShared", \
+      (o->copy_source.device = DC_DEVICE_CLONE_REFUSED, o->origin.refused = DC_REFUSED_READER)) \
     X(journal_skipped, duplicated, DELETE_WORKER, Pending, "JournalNotReplayed", \
       (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
     X(journal_replayed, duplicated, REST, Filling, "Filling", \

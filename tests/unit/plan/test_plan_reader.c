@@ -96,6 +96,9 @@ static void at_paused(struct dc_observed *o)
     X(blocked_reader_frees_waiting_worker, ready, DELETE_WORKER, Filling, "ReaderBlocked", BLOCKED(VOLUME); WORKER(WAITS); o->worker.started = false) \
     X(blocked_reader_keeps_writer, ready, REST, Filling, "ReaderBlocked", BLOCKED(VOLUME)) \
     X(blocked_reader_gets_no_worker, ready, REST, Filling, "ReaderBlocked", BLOCKED(VOLUME); WORKER(NONE); o->worker.started = false) \
+    X(blocked_reader_returns_to_duplicate, ready, REQUEST_READER, Pending, "StartingOver", BLOCKED(VOLUME); o->origin.refused = DC_REFUSED_DEVICE) \
+    X(reader_replaces_duplicate, paused, REQUEST_READER, Provisioning, "ReaderStarting", READER(NOTHING, NONE); o->origin.refused = DC_REFUSED_DEVICE) \
+    X(abandoned_reader_is_tried_again, paused, REQUEST_READER, Pending, "StartingOver", READER(TRIAL, WAITS); o->writer.given_up = true; o->origin.refused = DC_REFUSED_DEVICE) \
     X(blocked_reader_changes_route, ready, REQUEST_READER, Pending, "StartingOver", BLOCKED(VOLUME); DECLARED) \
     X(denied_reader_is_retried, copying, RECORD_FILL, Filling, "ReaderStarting", DENIED; o->reader.needs_root = true) \
     X(retry_reads_as_root, ready, REQUEST_READER, Filling, "ReaderStarting", o->reader.needs_root = true) \

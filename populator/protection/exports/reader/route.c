@@ -32,8 +32,11 @@ enum dc_ex_route dc_ex_choose_route(const struct dc_ex_route_facts *f)
     const bool awaits_agent =
         f->allows_agent && (f->permitted.mode == DC_MODE_LISTED || !f->has_template);
 
+    if (f->permitted.duplicate_pv && (f->has_agent || awaits_agent))
+        return DC_EX_BY_AGENT;
     if (f->permitted.duplicate_pv)
-        return f->has_agent || awaits_agent ? DC_EX_BY_AGENT : DC_EX_BY_DUPLICATE;
+        return f->device_clone_failed && !f->reader_failed ? DC_EX_BY_READER
+                                                           : DC_EX_BY_DUPLICATE;
     /* Attaching keeps pods away from a volume, which matters only for a user's PVC. */
     if (f->has_agent && (!f->needs_attach || f->is_copy || !can_snapshot))
         return DC_EX_BY_AGENT;
@@ -113,6 +116,7 @@ static enum dc_ex_route choose_permitted_route(struct dc_view *v, struct dc_ex_v
                                   .has_snapshot =
                                       dc_device_snapshot_find(v, volume->worker.claim) != NULL,
                                   .snapshot_failed = volume->memory->snapshot_failed,
+                                  .device_clone_failed = volume->memory->device_clone_failed,
                                   .reader_failed = volume->memory->reader.problem[0]};
 
     f.allows_agent = !find_obstacle(v, volume, &f.permitted);
@@ -204,6 +208,11 @@ static void explain_missing_template(struct dc_view *v, struct dc_ex_volume *vol
                        driver ? driver : "without CSI", obstacle);
 }
 
+bool dc_ex_must_share_device(const struct dc_ex_memory *m)
+{
+    return m->device_clone_failed && m->reader.problem[0];
+}
+
 void dc_ex_observe_route(const struct dc_ex_export *x, const json_t *server,
                          struct dc_ex_volume *volume)
 {
@@ -229,6 +238,9 @@ void dc_ex_observe_route(const struct dc_ex_export *x, const json_t *server,
         else if (o->worker.stale) /* The reader's error does not concern the next route. */
             dc_ex_forget_failure(&m->failure);
     }
+    if (volume->route == DC_EX_BY_DUPLICATE && m->device_clone_failed &&
+        !dc_ex_must_share_device(m))
+        o->worker.stale = true;
     o->worker.wanted = o->worker.remains || (o->node[0] ? volume->route != DC_EX_BY_AGENT
                                                         : volume->route > DC_EX_BY_AGENT);
     if (o->bound && o->worker.wanted && !o->unsupported[0] && !dc_worker_template(x->view))

@@ -12,7 +12,7 @@ struct dc_ex_route_facts {
     bool has_template; /* Worker pods can be created. */
     bool is_copy;      /* The PVC is Decant's temporary copy of a snapshot. */
     bool allows_snapshot, has_snapshot, snapshot_failed;
-    bool reader_failed;
+    bool device_clone_failed, reader_failed;
 };
 
 /* Returns the best route for a new attempt. Pure. */
@@ -24,6 +24,9 @@ enum dc_ex_route dc_ex_choose_route(const struct dc_ex_route_facts *f);
  */
 void dc_ex_observe_route(const struct dc_ex_export *x, const json_t *server,
                          struct dc_ex_volume *volume);
+
+/* Whether a worker pod reads a user's own device, because all other ways have failed. */
+bool dc_ex_must_share_device(const struct dc_ex_memory *m);
 
 /* Returns the value for status.servers[].route, or NULL for DC_EX_NO_ROUTE. */
 const char *dc_ex_route_name(enum dc_ex_route route);

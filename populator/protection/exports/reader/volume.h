@@ -85,8 +85,10 @@ struct dc_ex_memory {
     bool refused; /* The CSI driver refused the node agent. */
     bool
         snapshot_failed; /* The CSI driver did not take or restore the snapshot for a worker. */
-    int64_t silent_s;    /* Since when calls to the agent have been failing, or 0. */
-    char silence[256];   /* The last error, once calls have been failing for a while. */
+    /* The CSI driver did not clone the Block volume behind a duplicate PV. */
+    bool device_clone_failed;
+    int64_t silent_s;  /* Since when calls to the agent have been failing, or 0. */
+    char silence[256]; /* The last error, once calls have been failing for a while. */
     char failed_node[DC_LABEL_SIZE]; /* The next attempt avoids this node. */
     char node[DC_LABEL_SIZE];        /* The node of the last attempt. */
     bool has_stored; /* An attempt has sent data, which only the same node can resume. */

@@ -169,6 +169,11 @@ static int create_pod_with_volume(struct dc_view *v, struct dc_ex_volume *volume
                        "the driver has not taken or restored a snapshot of PVC %s: %.300s",
                        volume->observed.claim, dc_device_clone_problem(&spec));
     }
+    if (step == DC_DEVICE_CLONE_REFUSED && !dc_ex_must_share_device(volume->memory)) {
+        volume->memory->device_clone_failed = true;
+        dc_wake_in(out, CLONE_MS);
+        return 0;
+    }
     if (step == DC_DEVICE_CLONE_REFUSED)
         dc_add_event(out, DC_KUBE_WARNING, "DeviceShared", DC_PLAN_DEVICE_SHARED,
                      volume->observed.claim, dc_device_clone_problem(&spec));
