@@ -112,9 +112,14 @@ bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
     return false;
 }
 
+static bool has_source_kind(const json_t *claim, const char *kind)
+{
+    return strcmp(dc_claim_source_kind(claim), kind) == 0 && dc_is_our_claim(claim);
+}
+
 static void add_source_key(const json_t *claim, const char *kind, struct dc_keys *ret)
 {
-    if (strcmp(dc_claim_source_kind(claim), kind) == 0 && dc_is_our_claim(claim))
+    if (has_source_kind(claim, kind))
         dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
 }
 
@@ -128,18 +133,23 @@ static void add_upload_key(const json_t *claim, struct dc_keys *ret)
     add_source_key(claim, "Upload", ret);
 }
 
+bool dc_claim_awaits_import(const json_t *claim)
+{
+    return !dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim) &&
+           has_source_kind(claim, "Import");
+}
+
 static void add_unbound_import_key(const json_t *claim, struct dc_keys *ret)
 {
-    if (!dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim))
-        add_source_key(claim, "Import", ret);
+    if (dc_claim_awaits_import(claim))
+        dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
 }
 
 bool dc_import_has_unbound_claim(struct dc_view *view, const json_t *import)
 {
     static const struct dc_index unbound = {DC_KUBE_PVC, add_unbound_import_key};
 
-    return json_array_size(
-               dc_view_find(view, &unbound, dc_namespace(import), dc_name(import))) > 0;
+    return dc_view_count(view, &unbound, dc_namespace(import), dc_name(import)) > 0;
 }
 
 const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns,

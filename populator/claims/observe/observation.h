@@ -197,6 +197,8 @@ bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret);
  * DataSource is resolved; see observe/published_clone.h.
  */
 const json_t *dc_find_source(struct dc_view *view, const char *ns, const json_t *claim);
+/* Whether this PVC has yet to be populated from an Import. */
+bool dc_claim_awaits_import(const json_t *claim);
 /* Whether a PVC has yet to be populated from this Import. */
 bool dc_import_has_unbound_claim(struct dc_view *view, const json_t *import);
 /* Returns an array of the PVCs that reference this Clone or Upload. */

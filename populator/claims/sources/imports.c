@@ -130,8 +130,7 @@ void dc_import_record_probe(struct dc_claims *c, struct dc_view *view,
 
 void dc_import_stop_counting(struct dc_claims *c, const json_t *claim)
 {
-    if (!dc_is_our_claim(claim) || strcmp(dc_claim_source_kind(claim), "Import") != 0 ||
-        dc_json_str(claim, "spec.volumeName"))
+    if (!dc_claim_awaits_import(claim))
         return;
     const struct dc_entry *e;
 
