@@ -182,6 +182,8 @@ static bool await_unused_source(const struct dc_observed *o, struct dc_action *a
 
     if (!plan_has_text(s->user))
         return false;
+    if (obstacle && plan_text_equals(obstacle, a->why))
+        obstacle = NULL;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
                 "PVC %s in namespace %s has to be copied (%s) and is used by %s: waiting until "
                 "no pod uses it%s%s",
