@@ -29,6 +29,8 @@ struct cli_session {
     bool timed_out;
     bool has_no_controller; /* Set by cli_warn_if_no_controller(). */
     char state[1024];       /* The last state that cli_wait() printed. */
+    /* The current state, if it is a routine step that has no lasting line in the output. */
+    char unprinted_step[1024];
     uint64_t state_printed_ns;
     uint64_t progress_ns; /* See cli_note_progress(). */
     uint64_t blocked_ns;  /* See cli_should_give_up(). */

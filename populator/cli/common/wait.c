@@ -132,19 +132,27 @@ static const char *skip_step_marker(const char *state)
     return state + (state[0] == STEP_MARKER);
 }
 
-static void print_state(struct cli_session *s, const char *state)
+void cli_print_state(struct cli_session *s, const char *state)
 {
     char line[COPY_LINE];
 
-    if (!state || !state[0] || strncmp(s->state, state, sizeof s->state - 1) == 0)
+    if (!state || !state[0])
         return;
-    if (state[0] == STEP_MARKER && erase_progress())
+    if (state[0] != STEP_MARKER)
+        s->unprinted_step[0] = '\0';
+    if (strncmp(s->state, state, sizeof s->state - 1) == 0)
+        return;
+    (void)snprintf(s->unprinted_step, sizeof s->unprinted_step, "%s", skip_step_marker(state));
+    if (state[0] == STEP_MARKER && erase_progress()) {
         fprintf(stderr, "%s: %s", s->settings->command,
                 dc_escape_unprintable(state + 1, line, count_state_columns(s)));
-    else if (state[0] != STEP_MARKER || dc_clock_ns() - s->state_printed_ns >= LOG_INTERVAL_NS)
+    } else if (state[0] != STEP_MARKER ||
+               dc_clock_ns() - s->state_printed_ns >= LOG_INTERVAL_NS) {
         cli_notify(s, "%s", skip_step_marker(state));
-    else
+        s->unprinted_step[0] = '\0';
+    } else {
         return;
+    }
     (void)snprintf(s->state, sizeof s->state, "%s", state);
     s->state_printed_ns = dc_clock_ns();
 }
@@ -156,7 +164,7 @@ void cli_print_listing(struct cli_session *s, uint64_t files)
     if (s->state_printed_ns == 0)
         s->state_printed_ns = dc_clock_ns();
     cli_describe_listing(files, &state);
-    print_state(s, state.data);
+    cli_print_state(s, state.data);
 }
 
 void cli_erase_step(const struct cli_session *s)
@@ -200,11 +208,13 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
             dc_err_clear(err);
         } else if (progress != CLI_WAITS) {
             cli_erase_step(s);
+            if (!s->interrupted)
+                s->unprinted_step[0] = '\0';
             return progress;
         } else {
             answered_ns = now_ns;
         }
-        print_state(s, state.data);
+        cli_print_state(s, state.data);
         if (answered_ns - lease_checked_ns >= LEASE_CHECK_NS) {
             lease_checked_ns = answered_ns;
             cli_warn_if_no_controller(s);
@@ -271,6 +281,8 @@ bool cli_should_give_up(struct cli_session *s, enum cli_obstacle obstacle)
 enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err)
 {
     code = code == COPY_EXIT_OK ? cli_exit_code_for_error(err) : code;
+    if (s->interrupted && code != COPY_EXIT_OK && s->unprinted_step[0])
+        cli_notify(s, "%s", s->unprinted_step);
     if (s->timed_out && code != COPY_EXIT_OK) {
         cli_notify(s, "timed out after %" PRIu64 " s", s->settings->timeout_s);
         code = COPY_EXIT_CLUSTER;

@@ -25,6 +25,9 @@ void cli_describe_step(struct dc_buf *state, const char *step);
 void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
                            struct dc_buf *state);
 
+/* Print a state ahead of cli_wait(), which then does not repeat it. */
+void cli_print_state(struct cli_session *s, const char *state);
+
 /* Like cli_describe_step(), for a tree of which this many files have been listed. */
 void cli_describe_listing(uint64_t files, struct dc_buf *state);
 /* Print that step outside of cli_wait(). Call cli_erase_step() after the last time. */

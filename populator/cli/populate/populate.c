@@ -131,6 +131,7 @@ static void advise_on_used_source(struct cli_population *p, const struct cli_cla
         o->access_mode > 0)
         return;
     p->has_advised = true;
+    cli_print_state(&p->session, c->message);
     cli_advise_stopped_copy(
         &p->session, &(struct cli_copy_advice){.claim = dc_json_str(p->spec, "source.name"),
                                                .to = c->name,

@@ -52,6 +52,7 @@ static enum cli_progress check_clone(void *arg, struct dc_buf *state, struct dc_
         return CLI_FAILED;
     }
     if (strcmp(c.reason, "CloneSourceInUse") == 0) {
+        cli_print_state(w->session, c.message);
         cli_advise_stopped_copy(w->session, &(struct cli_copy_advice){.claim = w->source});
         (void)dc_fail(
             err, DC_PRECONDITION, 0,
