@@ -244,7 +244,7 @@ TEST(a_backup_that_has_skipped_nothing_says_why)
 
     cli_describe_backup_reads(exports, "b", &text);
     assert_string_equal(text.data, ". It has read 1.00 MiB of 1.00 MiB. It has read 7 files "
-                                   "again because their timestamps were recent");
+                                   "again because of recent timestamps");
 }
 
 TEST(a_stored_backup_reports_what_it_has_read)

@@ -25,9 +25,8 @@ void cli_describe_backup_reads(const json_t *exports, const char *name, struct d
         (void)dc_buf_addf(text, ", and skipped %lld of %lld files", skipped_files,
                           skipped_files + dc_json_int(reads, "readFiles"));
     if (recent_files > 0)
-        (void)dc_buf_addf(text,
-                          ". It has read %lld files again because their timestamps were recent",
-                          recent_files);
+        (void)dc_buf_addf(text, ". It has read %lld file%s again because of recent timestamps",
+                          recent_files, recent_files == 1 ? "" : "s");
     if (hidden)
         (void)dc_buf_addf(text,
                           ". Data in PVC %s that seemed unchanged had changed, so earlier "
