@@ -91,6 +91,15 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_choose_action(a, DC_ACT_REST);
 }
 
+/* Nobody is asked about a mere suspicion, and only writing the volume could do harm. */
+static bool replace_unconfirmed_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->temporary_pvc.phase != DC_TEMPORARY_PVC_BOUND ||
+        plan_has_text(o->temporary_pvc.populated))
+        return false;
+    return keep_volume_and_restart(o, a);
+}
+
 bool plan_recover(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_history history = o->volume.history;
@@ -100,10 +109,8 @@ bool plan_recover(const struct dc_observed *o, struct dc_action *a)
     if ((history != DC_HISTORY_GIVEN_TO_CLAIM && history != DC_HISTORY_MAYBE_USED) ||
         o->temporary_pvc.route.supply == DC_SUPPLY_SPARE)
         return false;
-    /* Nobody is asked about a mere suspicion, and only writing the volume could do harm. */
     if (o->volume.lacks_witnesses)
-        return o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND &&
-               !plan_has_text(o->temporary_pvc.populated) && keep_volume_and_restart(o, a);
+        return replace_unconfirmed_volume(o, a);
     if (history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
         return await_volume(o, a);
     if (o->temporary_pvc.phase != DC_TEMPORARY_PVC_BOUND) {

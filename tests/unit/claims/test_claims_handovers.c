@@ -223,6 +223,7 @@ TEST(the_agents_responses_decide_whether_a_pv_was_used)
     HISTORY(GIVEN_TO_CLAIM, THIS_VOLUME, NO_RECORD, 0, (void)0);
     HISTORY(GIVEN_TO_CLAIM, THIS_VOLUME, THIS_VOLUME, 0, (void)0);
     HISTORY(MAYBE_USED, NO_RECORD, OTHER_VOLUME, 0, (void)0);
+    assert_false(s.observed.volume.lacks_witnesses);
     HISTORY(GIVEN_TO_OTHER, OTHER_CLAIM, NO_RECORD, 0, (void)0);
     HISTORY(GIVEN_TO_OTHER, OTHER_CLAIM, THIS_VOLUME, 0, (void)0);
     HISTORY(MAYBE_USED, NO_RECORD, NO_RECORD, 0, RESTORED);

@@ -1,34 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_clone.c - Clones: permission, the strategy, the snapshot, and what they wait for. */
+#include "clone_fixture.h"
 #include "lib/test.h"
-#include "plan_fixture.h"
-
-/* The PVC clones a PVC of 64 MiB with the same driver, which supports snapshots. */
-static void at_clone(struct dc_observed *o)
-{
-    at_resolve(o);
-    o->claim.source_kind = "Clone";
-    o->claim.source_name = "copy";
-    o->probe.state = DC_PROBE_NONE;
-    o->origin.clone = o->origin.granted = o->origin.exists = o->origin.ready = true;
-    o->origin.snapshots_known = o->origin.grants_known = true;
-    o->origin.block = true;
-    o->origin.ns = "theirs";
-    o->origin.name = "golden";
-    o->origin.uid = "g-1";
-    o->origin.driver = "csi.example";
-    o->origin.volume = "v-0";
-    o->origin.snapshot_class = "snap";
-    o->origin.bytes = 64 * DC_MIB;
-    o->origin.direct = true;
-}
-
-static void at_snapshot(struct dc_observed *o)
-{
-    at_clone(o);
-    o->origin.snapshot = true;
-    o->origin.snapshot_class = "";
-}
 
 static void at_handed(struct dc_observed *o)
 {
@@ -36,27 +9,9 @@ static void at_handed(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-#define USED (o->origin.user = "pod db", o->copy_source.class = "slow")
 #define LARGER \
     (o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN, o->origin.bytes = o->claim.request_bytes - 1)
-#define UNTESTED \
-    (o->claim.block = o->origin.block = false, o->origin.unaccepted_loss = "UntestedStorage")
-#define LAZY     o->attachment.needed = o->attachment.awaits_copy = true
-#define VERIFIED o->origin.exact = true, o->origin.requested_strategy = DC_STRATEGY_COPY
-
-static void at_cloned(struct dc_observed *o)
-{
-    at_bound(o);
-    o->claim.source_kind = "Clone";
-    o->origin.clone = o->origin.granted = o->origin.was_granted_before = o->origin.exists =
-        true;
-    o->origin.uid = o->temporary_pvc.origin = "g-1";
-    o->origin.ns = "theirs";
-    o->origin.name = "golden";
-    o->temporary_pvc.strategy = DC_STRATEGY_CSI;
-    o->temporary_pvc.route.writer = DC_WRITER_DRIVER;
-    o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
-}
+#define LAZY o->attachment.needed = o->attachment.awaits_copy = true
 
 /*
  * The volumeMode differs, so the driver cannot clone. The PVC has space for the file system's
@@ -209,9 +164,8 @@ static void at_lock_due(struct dc_observed *o)
     o->read_lock.needed = true;
 }
 
-#define LOCK(is)  o->read_lock.state = DC_READ_LOCK_##is
-#define THICK     o->origin.unrestorable = true
-#define NO_AGENTS o->origin.direct = false
+#define LOCK(is) o->read_lock.state = DC_READ_LOCK_##is
+#define THICK    o->origin.unrestorable = true
 #define SNAPPED \
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true
 #define RESTORED o->copy_source.exists = o->copy_source.ready = true
@@ -646,23 +600,7 @@ static void at_lock_due(struct dc_observed *o)
     X(lossy_read_only, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.offers_view = o->claim.read_only = true) \
     X(lossy_exact_clone, clone, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", o->origin.lossy = o->origin.by_volume = true) \
     X(lossy_snapshot, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true) \
-    X(loss_refused, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "UntestedStorage") \
-    X(loss_refused_with_csi, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
-    X(loss_refused_with_copy, snapshot, REST, Failed, "CloneRefused", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = true) \
-    X(loss_avoided_by_view, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->claim.block = o->origin.block = false; o->copy_source.class = "slow"; o->origin.unaccepted_loss = "x"; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
-    X(loss_refused_for_cache, snapshot, REST, Failed, "CloneRefused", UNTESTED; o->cache.is_cache_pvc = true) \
-    X(untested_pvc_is_copied, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", UNTESTED) \
-    X(untested_pvc_used, clone, REST, Pending, "CloneSourceInUse", UNTESTED; USED) \
-    X(untested_pvc_pinned, clone, REST, Failed, "CloneRefused", UNTESTED; o->origin.requested_strategy = DC_STRATEGY_CSI) \
-    X(untested_pvc_has_exact_clones, clone, CREATE_DUPLICATE_PV, Provisioning, "Provisioning", UNTESTED; o->origin.by_volume = true) \
     X(untested_pvc_needs_reader, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", NO_AGENTS; o->origin.unaccepted_loss = "x") \
-    X(used_pvc_has_exact_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", UNTESTED; USED; o->origin.lossy = o->origin.offers_view = o->origin.has_exact_view = true) \
-    X(used_pvc_has_untested_view, clone, REST, Pending, "CloneSourceInUse", UNTESTED; USED; o->origin.lossy = o->origin.offers_view = true) \
-    X(live_files_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.written = o->origin.copies_live_files = true) \
-    X(live_files_written, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.writes = DC_WRITES_POSSIBLE) \
-    X(live_files_unconfirmed, cloned, REST, Filling, "Filling", o->origin.writes = DC_WRITES_UNCONFIRMED) \
-    X(trusted_by_agent, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", VERIFIED; o->origin.unaccepted_pod_loss = "MetadataNotPreserved") \
-    X(trusted_by_pod, clone, REST, Failed, "CloneRefused", VERIFIED; NO_AGENTS; o->origin.unaccepted_pod_loss = "MetadataNotPreserved") \
     X(lossy_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.lossy = true) \
     X(unrestorable_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.unrestorable = true) \
     X(view_of_used, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", USED; o->origin.lossy = o->origin.offers_view = true) \

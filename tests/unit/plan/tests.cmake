@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach(part validate import cache clone cloud fallback provision proxy quota enlarge fill worker reader shared_worker rebind
-        replace cleanup history stall agent_history fencing decision steps)
+        clone_losses replace cleanup history stall agent_history fencing decision steps)
     decant_test(unit plan_${part} SOURCES plan_fixture.c LINK decant_plan)
     target_compile_definitions(test_plan_${part} PRIVATE PLAN_GOLDEN_DIR="${CMAKE_CURRENT_LIST_DIR}/golden")
 endforeach()
