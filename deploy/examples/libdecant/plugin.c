@@ -4,7 +4,7 @@
  * process, on a unix socket.
  *
  *     cc plugin.c $(pkg-config --cflags --libs libdecant) -pthread -o plugin
- *     ./plugin NODE-NAME /run/vendor/decant.sock /var/lib/vendor/decant /usr/bin/decant-node
+ *     ./plugin NODE-NAME /run/vendor/decant.sock /var/lib/vendor/decant /usr/sbin/decant-node
  */
 #include <decant/agent.h>
 #include <decant/decant.h>
