@@ -55,7 +55,8 @@ static void follow_workload(struct scene *s)
     const json_t *changes;
     size_t i;
 
-    assert_int_equal(json_array_size(dc_readiness_list_unmet(s->view, r->kind)), is_selected);
+    assert_int_equal(json_array_size(dc_readiness_list_unmet(s->view, r->kind)),
+                     is_selected || dc_json_bool(s->objects, "frozen"));
     if (!is_selected)
         return;
     reconcile_once(s, r, state);
@@ -91,6 +92,8 @@ static const struct scene_case pods_must_stay_ready[] = {
      "pod.status.conditions.0.status=True']",
      "5000 ms"},
     {"a failure has been repaired", FAILED "then=['now=135']", "True PodsReady"},
+    {"Ready pods may still be frozen",
+     FAILED "op.status.conditions.0.reason=PostHookFailed frozen=true then=['now=135']", ""},
     {"the workload was recreated", "db.metadata.uid=new pod.metadata.ownerReferences.0.uid=new",
      "5000 ms"},
     {"it was scaled up meanwhile", "db.spec.replicas=2 " REPLICA("z", "data"), "5000 ms"},
