@@ -60,7 +60,7 @@ class Ci(Team):
         left = {name_of(pvc) for pvc in self.items("pvc")} | {ref["name"] for ref in volumes if ref.get("namespace") == self.namespace}
         expect(left == {"warm"}, f"the jobs have left volumes behind: {sorted(left - {'warm'})}")
         [cache] = self.run_decant("cache")["items"]
-        snapshots = len(self.items("volumesnapshots"))
+        snapshots = len(self.operations.items("volumesnapshots", "-n", self.namespace))
         expect(cache["volumes"] <= len(CLASSES) and cache["spares"] <= len(CLASSES) and snapshots <= KEPT_SNAPSHOTS,
                f"old versions are left behind: {snapshots} snapshots, and {cache}")
 

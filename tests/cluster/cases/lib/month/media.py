@@ -72,7 +72,7 @@ class Media(Team):
         expect(self.read_digest(pvc, self.volumes[pvc]) == self.volumes[pvc].digest, f"{pvc} has wrong data")
 
     def check_all_data(self):
-        for pvc in self.volumes:
+        for pvc in list(self.volumes):  # The check of the bundles adds more meanwhile.
             self.check_data(pvc)
 
     def check_backup(self, protected, pvc, check_pending):
