@@ -216,6 +216,9 @@ EOF
 
 claim() { claim_yaml "$@" | apply; }
 
+# Edits the output of claim_yaml. The PVC then cannot bind to an existing PV, so it may have an empty StorageClass.
+add_own_selector() { sed "s|^spec:|&\n  selector: {matchLabels: {$GROUP/temporary: none}}|"; }
+
 field() { kubectl get "$1" -n "$NS" -o "jsonpath={$2}"; }
 
 # field_is OBJECT PATH PATTERN
