@@ -535,6 +535,47 @@ static void cancellation_without_controller(void)
     assert_string_equal(sim_content(get_claim()), "written");
 }
 
+static void cancellation_with_stale_cache(void)
+{
+    start();
+    sim_await(world.stops > 0);
+    sim_hold_watches(sim_kind(world.object), true);
+    sim_delete(world.object);
+    sim_run_for(SIM_MINUTE);
+    sim_hold_watches(sim_kind(world.object), false);
+    sim_await(!get_object());
+    sim_require(world.stops <= scenario.workload->pods,
+                "I30: a pod was stopped again after the cancellation");
+}
+
+static void hold_replicas(bool hold)
+{
+    sim_each (pod, DC_KUBE_POD, NS)
+        if (!hold || is_running_replica(pod))
+            sim_set_finalizer(pod, FINALIZER, hold);
+}
+
+/* The controller learns that the pods are back before it learns that the fence is gone. */
+static void label_removal_with_stale_cache(void)
+{
+    hold_replicas(true);
+    start();
+    sim_await(world.stops > 0);
+    sim_run_for(5 * SIM_SECOND);
+    sim_allow_faults(false);
+    sim_allow_pods_during_copies();
+    sim_hold_watches(DC_KUBE_NAMESPACE, true);
+    sim_hold_watches(DC_KUBE_POD, true);
+    sim_patch(sim_get(DC_KUBE_NAMESPACE, NULL, NS),
+              "{metadata: {labels: {" DC_LABEL_STOPPING ": null}}}");
+    hold_replicas(false);
+    sim_run_for(2 * SIM_SECOND);
+    sim_hold_watches(DC_KUBE_POD, false);
+    sim_run_for(20 * SIM_SECOND);
+    sim_hold_watches(DC_KUBE_NAMESPACE, false);
+    await_readiness();
+}
+
 static void finalizer_during_the_stop(void)
 {
     stop_controller_during_the_stop();
@@ -728,6 +769,8 @@ static const struct {
     DISTURBANCE(crash_loop, ALL),
     DISTURBANCE(full_node, ALL),
     DISTURBANCE(slow_start, ALL),
+    DISTURBANCE(cancellation_with_stale_cache, ALL),
+    DISTURBANCE(label_removal_with_stale_cache, ALL),
 };
 static const char *const operations[] = {"snapshot", "schedule", "move", "restore", "undo"};
 

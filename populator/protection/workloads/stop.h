@@ -114,7 +114,10 @@ void dc_stop_read_objects(const json_t *operation, struct dc_outcome *out);
 /* Appends the `n` responses to those requests to the two arrays. */
 int dc_stop_store_objects(const json_t *operation, const struct dc_answer *answers, size_t n,
                           json_t *workloads, json_t *related, struct dc_err *err);
-/* Adds the requests of dc_stop_read_objects(), and those for the target and the pods. */
+/*
+ * Adds the requests of dc_stop_read_objects(), and those for the target and the pods. While a
+ * snapshot has a fence, the responses also update the snapshot and its Namespace in the cache.
+ */
 void dc_stop_read(const json_t *operation, struct dc_outcome *out);
 /* Sets stop->workloads, related and pods from the responses, unless those are errors. */
 void dc_stop_take_responses(struct dc_view *v, struct dc_stop *stop);

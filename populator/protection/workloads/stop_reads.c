@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* workloads/stop_reads.c - reads the objects behind a stop. None of their kinds is watched. */
+/* workloads/stop_reads.c - reads the objects behind a stop from the API server. */
 #include "workloads/stop.h"
 
 #include <stdio.h>
@@ -125,6 +125,19 @@ void dc_stop_read_objects(const json_t *operation, struct dc_outcome *out)
         read_related(operation, out);
 }
 
+/*
+ * A snapshot's deletion lifts its fence, and so does the removal of a label. An eviction has no
+ * precondition on either, so these reads update the cache before the next one is decided. A
+ * restore reads itself and its namespace in every round.
+ */
+static void refresh_fence_objects(const json_t *operation, struct dc_outcome *out)
+{
+    if (!dc_json_at(operation, "spec.source") || !dc_stop_is_held(operation))
+        return;
+    dc_read(out, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(operation), dc_name(operation));
+    dc_read(out, DC_KUBE_NAMESPACE, NULL, dc_namespace(operation));
+}
+
 void dc_stop_read(const json_t *operation, struct dc_outcome *out)
 {
     const json_t *first = dc_stop_get_next_record(json_object_get(operation, "status"), NULL);
@@ -133,6 +146,7 @@ void dc_stop_read(const json_t *operation, struct dc_outcome *out)
         dc_read(out, dc_stop_get_kind(operation, first), dc_namespace(operation),
                 dc_json_text_or_empty(operation, "spec.target.name"));
     dc_stop_read_objects(operation, out);
+    refresh_fence_objects(operation, out);
     dc_list_pods(out, dc_namespace(operation), &dc_all_pods);
 }
 
@@ -146,7 +160,7 @@ static void store_object(json_t *workloads, json_t *related, json_t *body)
     if (dc_ends_with(kind, "List")) {
         kind[strlen(kind) - strlen("List")] = '\0';
         dc_stop_append_items(related, kind, json_object_get(body, "items"));
-    } else {
+    } else if (strcmp(kind, "WorkloadSnapshot") != 0 && strcmp(kind, "Namespace") != 0) {
         (void)json_array_append(
             strcmp(kind, "VirtualMachineInstance") == 0 ? related : workloads, body);
     }

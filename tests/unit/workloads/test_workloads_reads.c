@@ -7,6 +7,7 @@
 #include "runtime/stop_names.h"
 
 #define KIND(kind) RECORD "kind=" kind " "
+#define FENCED     STOPPING "op.status.copy.phase=Stopping "
 #define ALL_KINDS                                                         \
     "pdb.kind=PodDisruptionBudget rs.kind=ReplicaSet rs.spec.replicas=1 " \
     "v1.kind=ControllerRevision "
@@ -20,6 +21,7 @@ static void list_requests(struct scene *s)
 static const struct scene_case only_what_a_decision_needs_is_read[] = {
     {"a StatefulSet", "", "get:db list:PodDisruptionBudget list:ControllerRevision list:Pod"},
     {"during its stop", STOPPING, "get:db list:PodDisruptionBudget list:Pod"},
+    {"behind its fence", FENCED, "get:db list:PodDisruptionBudget get:op get:n list:Pod"},
     {"a Deployment", DEPLOYMENT, "get:web list:ReplicaSet list:PodDisruptionBudget list:Pod"},
     {"a failed stop has to wake it", DEPLOYMENT STOPPING "op.status.phase=Failed",
      "get:web list:ReplicaSet list:PodDisruptionBudget list:Pod"},
@@ -30,6 +32,8 @@ static const struct scene_case only_what_a_decision_needs_is_read[] = {
     {"a VM and its VMI", KIND("VirtualMachine"), "get:db get:db list:Pod"},
     {"no workload", "op.status.copy.workloads=null", "list:Pod"},
     {"a move", MOVE, "get:db list:PodDisruptionBudget list:ControllerRevision list:Pod"},
+    {"a move behind its fence", MOVE STOPPING "op.status.fenced=true",
+     "get:db list:PodDisruptionBudget list:Pod"},
     {"a restore", RESTORE "op.spec.target.kind=Deployment", "get:db list:ReplicaSet list:Pod"},
     {"one that may stop nothing",
      RESTORE "op.spec.target.kind=Deployment op.spec.targetReadinessPolicy=FailImmediate",
@@ -83,9 +87,12 @@ static const struct scene_case an_error_is_not_taken_for_an_absent_object[] = {
      "workloads: VirtualMachine related: VirtualMachineInstance pods"},
     {"the workload was deleted", STOPPING "db=null",
      "workloads: related: PodDisruptionBudget pods"},
+    {"the objects of the fence are no workloads", FENCED "n.kind=Namespace",
+     "workloads: StatefulSet related: PodDisruptionBudget pods"},
     {"reading it times out", "read.statefulsets=timeout", ""},
     {"reading it is not allowed", "read.statefulsets=denied " NO_ROLE, ""},
     {"the credentials have expired", "read.statefulsets=denied errorBody.details={}", ""},
+    {"reading the snapshot times out", FENCED "read.workloadsnapshots=timeout", ""},
     {"listing the budgets times out", "read.poddisruptionbudgets=timeout", ""},
     {"the namespace lacks the role", STOPPING "read.poddisruptionbudgets=denied " NO_ROLE,
      "workloads: StatefulSet related: pods"},
