@@ -508,13 +508,19 @@ static void continue_backup_of_snapshot(void)
 
 /* --- Clones --- */
 
-static const json_t *start_copy(const char *options, const char *mode)
+static const json_t *create_copy(const char *options, const char *mode)
 {
     const json_t *clone =
         sim_create("{kind: Clone, metadata: {namespace: " NS
                    ", name: copy}, spec: {source: {kind: " PVC ", name: %s}, %s}}",
                    sim_name(claim), options);
-    const json_t *copy = create_claim("copy", clone, sim_text("volumeMode: %s", mode));
+
+    return create_claim("copy", clone, sim_text("volumeMode: %s", mode));
+}
+
+static const json_t *start_copy(const char *options, const char *mode)
+{
+    const json_t *copy = create_copy(options, mode);
 
     sim_await(is_filling(copy));
     /* With a fault, the copy could end before the write. */
@@ -578,6 +584,51 @@ static void continue_exact_clone_of_files(void)
         start_copy("exact: true, acceptedLosses: [MetadataNotPreserved]", "Filesystem"));
 }
 
+/* --- Duplicate PVs that disappear --- */
+
+/* Returns the duplicate PV that a temporary PVC references, or NULL. */
+static const json_t *find_claimed_duplicate(void)
+{
+    sim_each (each, DC_KUBE_PVC, HIDDEN) {
+        const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(each, "spec.volumeName"));
+
+        if (dc_json_annotation(volume, DC_ANNOTATION_DUPLICATE_PV_OF))
+            return volume;
+    }
+    return NULL;
+}
+
+/* A PVC that has never been Bound does not become Lost, but stays Pending. */
+static void delete_duplicate_before_binding(void)
+{
+    sim_await(find_claimed_duplicate());
+    const json_t *volume = find_claimed_duplicate();
+
+    sim_pause(&sim_binder, true);
+    sim_stop_controller();
+    sim_delete(volume);
+    sim_await(!sim_latest(volume));
+    sim_pause(&sim_binder, false);
+    sim_start_controller(NULL);
+}
+
+static void push_after_losing_duplicate(void)
+{
+    const json_t *export = create_push();
+
+    delete_duplicate_before_binding();
+    await_pushed(export, "monday");
+}
+
+static void clone_after_losing_duplicate(void)
+{
+    const json_t *copy = create_copy("strategy: copy", "Filesystem");
+
+    delete_duplicate_before_binding();
+    await_filled(copy, "monday");
+    sim_delete(copy);
+}
+
 #define OPERATION(function, routes) \
     {                               \
 #function, function, routes \
@@ -622,6 +673,8 @@ static const struct operation {
     OPERATION(clone_exact_disk_again_after_restart, AGENT | READER),
     OPERATION(continue_protected_clone, SNAPSHOT | LOCK),
     OPERATION(continue_exact_clone_of_files, AGENT | READER),
+    OPERATION(push_after_losing_duplicate, DUPLICATE),
+    OPERATION(clone_after_losing_duplicate, DUPLICATE),
 };
 
 /* --- Generating the scenarios --- */

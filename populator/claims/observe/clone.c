@@ -440,11 +440,15 @@ static void observe_duplicate_pv(struct dc_view *view, const struct dc_entry *e,
     struct dc_obs_origin *o = &s->observed.origin;
     char name[DC_DUPLICATE_PV_NAME_SIZE];
     const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, dc_duplicate_pv_name(e->uid, name));
-    bool lost = dc_json_text_is(s->copy_source, "status.phase", "Lost");
+    const bool is_bound = dc_json_text_is(s->copy_source, "status.phase", "Bound");
 
+    /*
+     * Without its PV, the PVC is Lost or, if it was never Bound, stays Pending. It then stands
+     * for no source, so it is replaced.
+     */
     if (!dc_duplicate_pv_of(v)[0] && dc_json_text_is(s->copy_source, "spec.volumeName", name))
         t->duplicate_pv_of =
-            lost ? dc_json_text_or_empty(s->copy_source, "spec.volumeName") : o->volume;
+            is_bound ? o->volume : dc_json_text_or_empty(s->copy_source, "spec.volumeName");
     if (!dc_duplicate_pv_of(v)[0])
         return;
     if (dc_json_is_deleting(v) && !s->copy_source) {

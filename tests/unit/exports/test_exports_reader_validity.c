@@ -88,7 +88,8 @@ TEST(workers_never_serve_old_data)
     static const struct scene_case rows[] = {
         {"a current worker", "", ""},
         {"its certificate is getting old", "now=311", "stale"},
-        {"the duplicate PV is not created yet", "second=null", ""},
+        {"the duplicate PV is not created yet", "second=null pvc=null pod=null", ""},
+        {"the PVC has outlived its duplicate PV", "second=null", "stale"},
         {"the PVC awaits this volume", "second=null pvc.spec.volumeName=decant-placeholder-pv",
          ""},
         {"the PVC awaits another volume",

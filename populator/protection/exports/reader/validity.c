@@ -92,6 +92,9 @@ bool dc_ex_is_worker_stale(struct dc_view *v, const struct dc_ex_volume *volume)
         return true;
     if (!claim)
         return volume->worker.pod || volume->observed.node[0];
+    /* A PVC whose duplicate PV is deleted before it is Bound never becomes Lost. */
+    if (!second && !origin)
+        return true;
     return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
            is_certificate_expiring(v, claim) || is_clone_lost(v, claim);
 }
