@@ -168,11 +168,16 @@ static void create_static_volumes(void)
             "");
 }
 
-static void leave_only_reader_pods(void)
+/* `safe_duplicates` is "'false'" for storage that they harm, or "null" if it is untested. */
+static void leave_only_reader_pods(const char *safe_duplicates)
 {
+    sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER),
+              "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES ": null}}}");
     sim_each (class, DC_KUBE_STORAGECLASS, NULL)
-        sim_patch(class, "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES
-                         ": 'false', " DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'}}}");
+        sim_patch(class,
+                  "{metadata: {annotations: {" DC_ANNOTATION_SAFE_DUPLICATES
+                  ": %s, " DC_ANNOTATION_SNAPSHOTS_RESTORABLE ": 'false'}}}",
+                  safe_duplicates);
 }
 
 static void prepare_cluster(void)
@@ -182,8 +187,8 @@ static void prepare_cluster(void)
     if (strstr(c->storage->parameters, "lazyCopies"))
         require_attachments();
     create_class();
-    if (c->writer == WORKER_WITH_READER)
-        leave_only_reader_pods();
+    if (c->writer == WORKER_WITH_READER && c->incident != UPGRADE)
+        leave_only_reader_pods("'false'");
     if (has_supply(STATIC))
         create_static_volumes();
     if (has_trait(c, ENCRYPTED))
@@ -483,10 +488,15 @@ static void follow_manual_procedure(void)
         sim_patch(claim, "{metadata: {annotations: {" DC_PREFIX "etcd-restored: 'true'}}}");
 }
 
-/* Leaves the temporary PVCs as version 0.3.0 writes them. */
+/*
+ * Leaves the temporary PVCs as version 0.3.0 writes them. It has no reader pods, and uses a
+ * duplicate PV or a snapshot even on untested storage.
+ */
 static void upgrade_controller(void)
 {
     sim_stop_controller();
+    if (c->writer == WORKER_WITH_READER)
+        leave_only_reader_pods("null");
     sim_erase_handovers();
     sim_each (claim, DC_KUBE_PVC, NULL) {
         sim_patch(claim, "{metadata: {annotations: {" DC_PREFIX "route: null}}}");
