@@ -158,3 +158,10 @@ const json_t *describe_workloads(void)
         }
     return all;
 }
+
+void hold_replicas(bool hold)
+{
+    sim_each (pod, DC_KUBE_POD, NS)
+        if (!hold || is_running_replica(pod))
+            sim_set_finalizer(pod, FINALIZER, hold);
+}

@@ -5,6 +5,7 @@
 
 #define NS        "app"
 #define CLAIM     "data-db-0"
+#define FINALIZER "example.org/hold"
 #define BYSTANDER "db-1" /* A replica whose PVC is in no operation. */
 
 struct workload {
@@ -34,3 +35,5 @@ const json_t *start_job(const char *name);
 bool is_running_replica(const json_t *pod);
 unsigned count_running(void);
 unsigned count_replicas(void);
+/* Adds FINALIZER to the running pods, or removes it from all. */
+void hold_replicas(bool hold);

@@ -21,8 +21,7 @@
 #include "sim/stops.h"
 #include "snapshots/controller.h"
 
-#define FINALIZER "example.org/hold"
-#define COPY      "copy: {consistency: Stop}"
+#define COPY "copy: {consistency: Stop}"
 
 enum operation { SNAPSHOT = 1, SCHEDULE = 2, MOVE = 4, RESTORE = 8, UNDO = 16 };
 #define COPIES (SNAPSHOT | SCHEDULE | MOVE)
@@ -181,14 +180,6 @@ static void await_last_stop(void)
     sim_await(world.stops == scenario.workload->pods);
 }
 
-static void allow(const char *role, const char *subject)
-{
-    sim_create(
-        "{kind: RoleBinding, metadata: {namespace: " NS
-        ", name: %s}, roleRef: {kind: ClusterRole, name: decant-restores}, subjects: [%s]}",
-        role, subject);
-}
-
 static void prepare(void)
 {
     world = (typeof(world)){.rejected_kind = -1, .snapshot = "snapshot"};
@@ -198,9 +189,10 @@ static void prepare(void)
     sim_create_file("deploy/worker/podtemplate.yaml");
     sim_create("{kind: StorageClass, metadata: {name: local}, provisioner: " SIM_LOCAL_PATH
                ", volumeBindingMode: WaitForFirstConsumer}");
-    allow("controller",
-          "{kind: ServiceAccount, namespace: decant-system, name: decant-controller}");
-    allow("operator", "{kind: User, name: operator}");
+    sim_allow_stops(NS);
+    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+               ", name: operator}, roleRef: {kind: ClusterRole, name: decant-restores}, "
+               "subjects: [{kind: User, name: operator}]}");
     scenario.workload->create();
     sim_await(count_running() == scenario.workload->pods);
     sim_each (claim, DC_KUBE_PVC, NS)
@@ -546,13 +538,6 @@ static void cancellation_with_stale_cache(void)
     sim_await(!get_object());
     sim_require(world.stops <= scenario.workload->pods,
                 "I30: a pod was stopped again after the cancellation");
-}
-
-static void hold_replicas(bool hold)
-{
-    sim_each (pod, DC_KUBE_POD, NS)
-        if (!hold || is_running_replica(pod))
-            sim_set_finalizer(pod, FINALIZER, hold);
 }
 
 /* The controller learns that the pods are back before it learns that the fence is gone. */
