@@ -216,6 +216,7 @@ class DatabaseTeam(Team):
         with self.gitops.suspend():
             name = self.decant("move", self.workload, "--storage-class", volume["storage_class"], "--size", volume["size"],
                                "--node", node, "--stop", *accepted)["name"]
+            self.check_volume(volume)
             self.check_move_protected(volume)
             self.undo_point, self.undo_volume = Point(name, rows, now()), self.volume
             self.commit_volume(volume)
@@ -227,11 +228,14 @@ class DatabaseTeam(Team):
         if volume["storage_class"] != self.volume["storage_class"]:
             expect_failure("denied", lambda: self.delete("pvc", self.pvc, "--dry-run=server"))
 
-    def commit_volume(self, volume):
-        """Makes the edits in Git that a move or its undo requires."""
+    def check_volume(self, volume):
         spec = self.get("pvc", self.pvc)["spec"]
         found = {"storage_class": spec["storageClassName"], "size": spec["resources"]["requests"]["storage"]}
         expect(found == volume, f"{self.pvc} has {found} instead of {volume}")
+
+    def commit_volume(self, volume):
+        """Makes the edits in Git that a move or its undo requires."""
+        self.check_volume(volume)
         if volume != self.volume:
             self.volume = volume
             self.prepare_edit()
