@@ -39,6 +39,8 @@ struct cli_session {
     struct copy_rate transfer_rate;
     /* Message to print if interrupted; see cli_set_interrupt_message(). */
     char interrupt_message[1024];
+    /* Why the API server did not answer a cli_try_list(), whose caller then saw no objects. */
+    struct dc_err unanswered_list;
 };
 
 /*

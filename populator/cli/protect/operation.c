@@ -541,6 +541,10 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
 
     if (!owned)
         return cli_fail_invalid_text(err, "an argument");
+    if (p->session.unanswered_list.kind != DC_OK) {
+        *err = p->session.unanswered_list;
+        return -1;
+    }
     (void)snprintf(p->name, sizeof p->name, "%s",
                    dc_json_text_or_empty(owned, "metadata.name"));
     if (p->settings->dry_run)
@@ -619,6 +623,9 @@ enum copy_exit cli_snapshot_status(const struct cli_settings *settings)
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed, const struct dc_err *err)
 {
     json_decref(dc_steal(p->joined));
+    /* Without an operation, the outcome rests on what the command has listed. */
+    if (!p->name[0] && p->session.unanswered_list.kind != DC_OK)
+        err = &p->session.unanswered_list;
     return cli_finish(&p->session,
                       failed && err->kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK, err);
 }

@@ -77,7 +77,10 @@ void cli_print_restore_changes(const struct cli_session *s, const json_t *restor
 
 /* --- restore_spec.c --- */
 
-/* Return a new array of the objects of a kind, or NULL if they cannot be listed. */
+/*
+ * Return a new array of the objects of a kind, or NULL if they cannot be listed. Unless that is
+ * because of the user's permissions or a missing CRD, the command then begins no operation.
+ */
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
 /* Sets *ret to the PVCs that match the selector of a snapshot's spec.source, or else to all. */
 int cli_list_selected_claims(struct cli_session *s, const json_t *source, json_t **ret,

@@ -36,8 +36,10 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
         .verb = DC_KUBE_LIST,
         .ref = {kind, dc_kube_resource(kind)->namespaced ? s->ns : NULL, NULL, NULL}};
     json_t *objects = NULL;
+    struct dc_err err = {0};
 
-    (void)cli_list(s, &list, &objects, &(struct dc_err){0});
+    if (cli_list(s, &list, &objects, &err) == DC_KUBE_UNKNOWN)
+        s->unanswered_list = err;
     if (kind == DC_KUBE_POD)
         remove_reader_pods(objects);
     return objects;
