@@ -55,7 +55,8 @@ struct dc_handover_result __wrap_dc_query_handover(struct dc_claims *c, struct d
                                                    const char *key, const json_t *writer)
 {
     static const struct dc_handover handover;
-    struct dc_handover_result result = {.verdict = {DC_HISTORY_UNUSED, true, false}};
+    struct dc_handover_result result = {
+        .verdict = {.history = DC_HISTORY_UNUSED, .all_have_answered = true}};
 
     (void)c, (void)view, (void)writer;
     queries++;
