@@ -171,18 +171,21 @@ static size_t count_last_copies(const struct dc_prune_policy *k, const struct dc
 
 /*
  * Returns whether an unfinished backup was abandoned. An owner writes one backup at a time, so
- * a newer finished one is evidence of that.
+ * a newer finished one is evidence of that. A removed schedule writes none, so the user's order
+ * to delete this backup counts too.
  */
 static bool is_abandoned(const struct dc_prune_policy *k, const struct dc_catalogue *c,
                          const struct dc_backup *b)
 {
     if (b->is_being_deleted || k->is_owner)
         return true;
+    if (b->stored_s <= 0 || k->now_s - b->stored_s <= ABANDONED_AFTER_S)
+        return false;
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
         if (dc_backup_is_finished(later) && later->stored_s > b->stored_s &&
             strcmp(later->owner.owner, b->owner.owner) == 0)
-            return b->stored_s > 0 && k->now_s - b->stored_s > ABANDONED_AFTER_S;
-    return false;
+            return true;
+    return k->selected != NULL;
 }
 
 /*

@@ -308,6 +308,18 @@ TEST(an_unfinished_backup_is_pruned_after_a_silent_day)
     }
 }
 
+TEST(the_last_backup_of_a_removed_schedule_can_be_deleted_after_a_silent_day)
+{
+    for (int64_t now_s = DAY + 1; now_s <= DAY + 2; now_s++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("BA_");
+        const struct dc_prune_policy order = {.now_s = now_s, .selected = "A"};
+
+        dc_catalogue_find(&c, "A")->stored_s = 1;
+        assert_int_equal(dc_catalogue_apply_retention(&order, &c, &(struct dc_err){0}), 0);
+        assert_int_equal(dc_catalogue_find(&c, "A")->keep_reason == NULL, now_s == DAY + 2);
+    }
+}
+
 static bool is_needed(const struct dc_prune_policy *k, struct dc_catalogue *c,
                       const struct dc_backup *base)
 {
