@@ -427,8 +427,10 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
             dc_err_clear(err);
         else if (answer != DC_KUBE_DONE)
             return dc_wrap(err,
-                           dry_run ? "%s %s would be refused, so no object was created"
-                                   : "%s %s was not created; run the same command to continue",
+                           !dry_run ? "%s %s was not created; run the same command to continue"
+                           : answer == DC_KUBE_UNKNOWN
+                               ? "%s %s could not be checked, so no object was created"
+                               : "%s %s would be refused, so no object was created",
                            dc_json_text_or_empty(object, "kind"), name_of(object));
         if (!dry_run)
             report_object(c, object, "created");
