@@ -174,7 +174,8 @@ static void put_backup(struct bucket *b, const char *name, const char *base, boo
     (void)snprintf(n.data, sizeof n.data, "%s%s%s", n.volume, base ? DC_CHAIN_CHANGES : ".zst",
                    n.is_encrypted ? DC_AGE_ENDING : "");
     dc_marker_begin(&marker, is_pushed ? DC_PUSH_OWNER : bucket_get(b, "owner", "us"), "");
-    dc_marker_add_line(&marker, DC_MARKER_OBJECT, is_pushed ? "" : manifests);
+    if (!is_pushed)
+        dc_marker_add_line(&marker, DC_MARKER_OBJECT, manifests);
     (void)dc_buf_addf(
         &marker,
         "\nobject %s" DC_CHAIN_ENDING "\nobject %s" DC_BACKUP_ETAGS "\nobject %s\ntime %lld",

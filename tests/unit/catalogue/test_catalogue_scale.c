@@ -333,6 +333,39 @@ TEST_WITH(the_objects_of_a_backup_are_deleted_concurrently, open_remote, close_r
     assert_in_range(remote.round_trips, 1, 60);
 }
 
+static unsigned count_requests_to_delete_pushes(unsigned volumes)
+{
+    struct dc_store_prefix prefix = remote.bucket.top;
+    struct dc_removed removed;
+    char text[NAME_SIZE];
+
+    for (unsigned i = 0; i < volumes; i++) {
+        (void)snprintf(text, sizeof text, "volume=data-%u; push a", i);
+        bucket_run_script(&remote.bucket, text);
+    }
+    memcpy(prefix.path, "a/", sizeof "a/");
+    remote.requests = 0;
+    for (unsigned i = 0; i < volumes; i++) {
+        (void)snprintf(text, sizeof text, "data-%u" DC_BACKUP_PUSH, i);
+        assert_int_equal(dc_owner_remove(&prefix, text,
+                                         &(struct dc_removal){.owner = DC_PUSH_OWNER}, &removed,
+                                         &(struct dc_err){0}),
+                         0);
+    }
+    assert_null(remote.bucket.memory.versions);
+    return remote.requests;
+}
+
+TEST_WITH(deleting_a_pushed_volume_does_not_list_the_others, open_remote, close_remote)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        const unsigned few = count_requests_to_delete_pushes(3);
+
+        assert_in_range(count_requests_to_delete_pushes(30), few, 10 * few);
+        bucket_run_script(&remote.bucket, "versions");
+    }
+}
+
 /* --- Memory. This store makes up its listing, and has no other operation. --- */
 
 enum { LISTED_BACKUPS = 4500, OBJECTS_PER_BACKUP = 100 };

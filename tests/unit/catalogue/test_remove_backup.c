@@ -48,6 +48,7 @@ static int remove_backup(struct bucket *b, struct dc_err *err)
 
 static const struct bucket_row only_the_owners_objects_are_deleted[] = {
     {"our backup", "fail list-versions * INTERNAL", "deleted=4"},
+    {"holds need no separate listing", "fail list a/.decant-* INTERNAL", "deleted=4"},
     {"it is already gone", "erase *", ""},
     {"unfinished uploads cannot be listed", "fail list-uploads a/disk.zst REMOTE",
      "left=1 error=REMOTE"},
@@ -191,6 +192,23 @@ static const struct bucket_row only_a_push_can_extend_its_marker[] = {
 };
 
 BUCKET_TEST(only_a_push_can_extend_its_marker, "versions", remove_backup);
+
+static const struct bucket_row a_pushed_volume_is_deleted_by_itself[] = {
+    {"the only volume", "low-memory", "deleted=3"},
+    {"a volume with a similar name", "volume=disk.2; push a", "deleted=3 left=4"},
+    {"the whole prefix is not listed", "fail list a/ INTERNAL", "deleted=3"},
+    {"a test result", "put a" DRILL, "deleted=3"},
+    {"a hold", "put a" HOLD, "(it is on hold because of its object .decant-hold) held left=5"},
+    {"holds cannot be listed", "fail list a/.decant-* DENIED", "left=4 error=DENIED"},
+    {"the store keeps an object with another name",
+     REPLACED(PUSH) "; fail delete a/other.zst OK", "left=2 error=REMOTE"},
+    {"an object with another name is locked",
+     "erase *; versions; push a; " REPLACED(PUSH) "; lock a/other.zst " FUTURE,
+     "(it is locked) until=" FUTURE " left=5 old-versions=1"},
+};
+
+BUCKET_TEST(a_pushed_volume_is_deleted_by_itself,
+            "push a; remover=push; marker=disk" DC_BACKUP_PUSH, remove_backup);
 
 int main(void)
 {

@@ -46,12 +46,12 @@ static int record_protection(void *arg, const struct dc_object *v, struct dc_err
     return 0;
 }
 
-int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
-                               struct dc_err *err)
+int dc_own_versions_protection(const struct dc_own_versions *v, const char *filter,
+                               struct dc_protection *ret, struct dc_err *err)
 {
     struct protection_search s = {.of = v};
 
-    if (dc_prefix_list_versions(v->prefix, "", record_protection, &s, err) != 0)
+    if (dc_prefix_list_versions(v->prefix, filter, record_protection, &s, err) != 0)
         return -1;
     *ret = s.found;
     return 0;

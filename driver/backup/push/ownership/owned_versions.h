@@ -24,8 +24,9 @@ struct dc_protection {
     bool may_be_held; /* The credentials are not allowed to read legal holds. */
 };
 
-int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
-                               struct dc_err *err);
+/* Lists only the names that start with `filter`, which must include all owned ones. */
+int dc_own_versions_protection(const struct dc_own_versions *v, const char *filter,
+                               struct dc_protection *ret, struct dc_err *err);
 /* Applies the prefix's lock to each owned version that does not have a longer one. */
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err);
 /*

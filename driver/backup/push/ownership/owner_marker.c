@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "chain/backup_names.h"
 #include "push/store_prefix.h"
 
 #define FIRST_LINE "decant-owner 1\n"
@@ -76,6 +77,16 @@ bool dc_marker_has_object(const char *mark, const char *name)
 
     (void)snprintf(line, sizeof line, DC_MARKER_OBJECT "%s\n", name);
     return dc_prefix_is_plain_name(name) && strstr(mark, line);
+}
+
+void dc_marker_get_name_filter(const char *mark, const char *name, char ret[DC_OWNER_TEXT])
+{
+    size_t len = dc_ends_with(name, DC_BACKUP_PUSH) ? strlen(name) : 0;
+
+    for (const char *at = mark ? mark : ""; (at = strstr(at, DC_MARKER_OBJECT)); at++)
+        while (strncmp(at + strlen(DC_MARKER_OBJECT), name, len) != 0)
+            len--;
+    (void)snprintf(ret, DC_OWNER_TEXT, "%.*s", (int)len, name);
 }
 
 bool dc_marker_is_deleting(const char *mark)

@@ -62,6 +62,12 @@ struct dc_prefix_record {
 void dc_marker_parse_owner(const char *mark, const char *name, struct dc_prefix_owner *ret);
 void dc_marker_parse_record(const char *mark, struct dc_prefix_record *ret);
 bool dc_marker_has_object(const char *mark, const char *name);
+/*
+ * Gets the start of the names that a deletion has to list. Pushed volumes share a prefix, so
+ * for them it is what the marker's name has in common with those of its objects. Otherwise it
+ * is "". `mark` may be NULL.
+ */
+void dc_marker_get_name_filter(const char *mark, const char *name, char ret[DC_OWNER_TEXT]);
 bool dc_marker_is_deleting(const char *mark);
 
 /* To build a marker, call these in order, adding the object lines after dc_marker_begin(). */

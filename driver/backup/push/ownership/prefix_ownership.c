@@ -304,6 +304,8 @@ int dc_owner_reserve(const struct dc_store_prefix *f, const char *mark,
 /* --- Remove --- */
 
 #define ANOTHER_OWNER "it has another owner"
+/* The common start of DC_BACKUP_HOLD and DC_BACKUP_DRILL_FILE. */
+#define SHARED_OBJECTS ".decant-"
 
 struct removal_state {
     const struct dc_store_prefix *prefix;
@@ -319,9 +321,11 @@ struct removal_state {
      * legal hold, so it is safe to add delete markers instead.
      */
     bool may_hide;
+    /* Whether any listing has shown these objects, which all volumes of a backup share. */
+    bool has_hold, has_drill_file;
     /* Results of the latest listing. */
     struct found {
-        bool has_marker, has_manifests, has_index, has_hold, has_drill_file;
+        bool has_marker, has_manifests, has_index;
         unsigned count; /* Existing objects that the marker lists. */
         uint64_t bytes; /* Total size of the volume data and indexes among them. */
     } found;
@@ -336,8 +340,8 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     (void)err;
     r->found.has_marker |= strcmp(name, r->marker) == 0;
     r->found.has_manifests |= is_manifests;
-    r->found.has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
-    r->found.has_drill_file |= strcmp(name, DC_BACKUP_DRILL_FILE) == 0;
+    r->has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
+    r->has_drill_file |= strcmp(name, DC_BACKUP_DRILL_FILE) == 0;
     r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
     if (!r->text || !dc_marker_has_object(r->text, name))
         return 0;
@@ -350,8 +354,11 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
 
 static int count_objects(struct removal_state *r, struct dc_err *err)
 {
+    char filter[DC_OWNER_TEXT];
+
+    dc_marker_get_name_filter(r->text, r->marker, filter);
     r->found = (struct found){0};
-    return dc_prefix_list(r->prefix, "", count_object, r, err);
+    return dc_prefix_list(r->prefix, filter, count_object, r, err);
 }
 
 static int add_object(struct removal_state *r, const char *name, struct dc_err *err)
@@ -473,7 +480,7 @@ static int remove_test_result(const struct removal_state *r, struct dc_err *err)
     struct dc_err ignored = {0};
     bool had;
 
-    if (!r->found.has_drill_file || strcmp(r->marker, DC_BACKUP_HOLD) == 0 ||
+    if (!r->has_drill_file || strcmp(r->marker, DC_BACKUP_HOLD) == 0 ||
         (r->version[0] &&
          dc_own_versions_remove(&all, DC_BACKUP_DRILL_FILE, "", &had, &ignored) == 0))
         return 0;
@@ -678,7 +685,9 @@ static int remove_versions(struct removal_state *r, const struct dc_removal *w,
      */
     const struct dc_own_versions all = {r->prefix, is_own_name, r, 0};
     struct dc_protection protection;
-    if (dc_own_versions_protection(&all, &protection, err) != 0)
+    char filter[DC_OWNER_TEXT];
+    dc_marker_get_name_filter(r->text, r->marker, filter);
+    if (dc_own_versions_protection(&all, filter, &protection, err) != 0)
         return -1;
     r->may_hide &= !protection.may_be_held;
     ret->held = protection.is_held;
@@ -729,9 +738,11 @@ static int remove_backup(struct removal_state *r, const struct dc_removal *w,
     const bool is_hold = strcmp(r->marker, DC_BACKUP_HOLD) == 0;
     bool done = false;
 
-    if (count_objects(r, err) != 0)
+    if (count_objects(r, err) != 0 ||
+        (dc_ends_with(r->marker, DC_BACKUP_PUSH) &&
+         dc_prefix_list(r->prefix, SHARED_OBJECTS, count_object, r, err) != 0))
         return -1;
-    if (r->found.has_hold && !is_hold) {
+    if (r->has_hold && !is_hold) {
         *ret = (struct dc_removed){
             .keep_reason = "it is on hold because of its object " DC_BACKUP_HOLD, .held = true};
         return 0;
